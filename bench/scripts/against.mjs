@@ -52,7 +52,7 @@ async function measure(which) {
 
   const large = join(node.folder, "large.bin");
   writeFileSync(large, randomBytes(512 * MIB));
-  const send = (file) => run(which, ["upload", "--json", "--to", node.url, file]);
+  const send = (file) => run(which, ["upload", "--json", "--server", node.url, file]);
   figures["upload of 512 MiB, command"] = await seconds(() => send(large));
   const bytes = randomBytes(256 * MIB);
   figures["upload of 256 MiB, tus"] = await seconds(async () => {
@@ -73,22 +73,36 @@ async function measure(which) {
   };
   await until("the film plays", isPlayable, 120, 20);
   figures["film plays"] = since();
-  const { id, hls_url } = await until("the film is ready", async () => {
-    const found = await video();
-    return found.status === "ready" && found;
-  }, 300, 50);
+  const { id, hls_url } = await until(
+    "the film is ready",
+    async () => {
+      const found = await video();
+      return found.status === "ready" && found;
+    },
+    300,
+    50,
+  );
   figures["film is ready"] = since();
   await pause(2000);
 
   const made = async (kind, thing) => {
-    await until(`${kind} are made`, async () => (await fetchJson(`${api}/${kind}/${thing.id}`)).status === "ready", 120, 10);
+    await until(
+      `${kind} are made`,
+      async () => (await fetchJson(`${api}/${kind}/${thing.id}`)).status === "ready",
+      120,
+      10,
+    );
   };
   for (const mode of ["instant", "smart", "encode"]) {
     const cut = { in_frame: 20, out_frame: 140, mode, render: true };
-    figures[`subclip of 4 s, ${mode}`] = await seconds(async () => made("clips", await post(`/videos/${id}/clips`, cut)));
+    figures[`subclip of 4 s, ${mode}`] = await seconds(async () =>
+      made("clips", await post(`/videos/${id}/clips`, cut)),
+    );
   }
   const preset = "prores-proxy";
-  figures[`edit proxy, ${preset}`] = await seconds(async () => made("proxies", await post(`/videos/${id}/proxies`, { preset })));
+  figures[`edit proxy, ${preset}`] = await seconds(async () =>
+    made("proxies", await post(`/videos/${id}/proxies`, { preset })),
+  );
 
   const agent = new http.Agent({ keepAlive: true, maxSockets: 16 });
   const get = (url) =>
@@ -113,7 +127,9 @@ async function measure(which) {
     await work();
     return cpuSeconds(node.child.pid) - before;
   };
-  figures["50 short videos are ready"] = await seconds(() => run(which, ["upload", "--wait", "--to", node.url, shorts]));
+  figures["50 short videos are ready"] = await seconds(() =>
+    run(which, ["upload", "--wait", "--server", node.url, shorts]),
+  );
   await pause(1000);
   figures["CPU for 5000 segments"] = await nodeCpu(() => many(segment, 5000));
   figures["CPU for 2000 lists of 50"] = await nodeCpu(() => many(`${api}/videos?limit=50`, 2000));
@@ -135,7 +151,10 @@ async function measure(which) {
 const results = { old: [], new: [] };
 for (let round = 1; round <= rounds; round += 1) {
   // In turns, since whoever is measured second finds the disk still busy.
-  const turns = [["old", older], ["new", program]];
+  const turns = [
+    ["old", older],
+    ["new", program],
+  ];
   for (const [name, which] of round % 2 ? turns : turns.toReversed()) {
     await run("sync", []);
     await pause(3000);

@@ -165,7 +165,7 @@ impl Node {
         };
         for _ in 0..300 {
             let mut ask = inside(NEAR_NAMESPACE, program);
-            let ask = ask.args(["ls", "--json", "--to", URL]);
+            let ask = ask.args(["ls", "--json", "--server", URL]);
             if ask
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
@@ -182,7 +182,7 @@ impl Node {
 
     fn command(&self, path: &Path) -> Command {
         let mut command = inside(NEAR_NAMESPACE, &self.program);
-        command.args(["upload", "--to", URL]).arg(path);
+        command.args(["upload", "--server", URL]).arg(path);
         command.stdout(Stdio::null()).stderr(Stdio::null());
         command
     }
@@ -198,12 +198,12 @@ impl Node {
     /// Deletes all videos, so that the next upload of the same file is not deduplicated.
     fn forget(&self) -> anyhow::Result<()> {
         let mut list = inside(NEAR_NAMESPACE, &self.program);
-        let list = list.args(["ls", "--json", "--to", URL]).output()?;
+        let list = list.args(["ls", "--json", "--server", URL]).output()?;
         for line in String::from_utf8_lossy(&list.stdout).lines() {
             let video: serde_json::Value = serde_json::from_str(line)?;
             if let Some(id) = video["id"].as_str() {
                 let mut remove = inside(NEAR_NAMESPACE, &self.program);
-                remove.args(["rm", id, "--to", URL]).output()?;
+                remove.args(["rm", id, "--server", URL]).output()?;
             }
         }
         Ok(())

@@ -52,7 +52,7 @@ export const showBoundaries = async (node) => {
     const [source, file] = [`${name}.mp4`, "ours.mp4"].map((it) => join(node.folder, it));
     const encoder = `-t ${SECONDS} -c:v libx264 -preset ultrafast -qp 4 -g ${WINDOW_FRAMES}`.split(" ");
     await run("ffmpeg", ["-f", "lavfi", "-i", graph, ...encoder, source]);
-    await run(node.program, ["upload", "--wait", "--to", node.url, source]);
+    await run(node.program, ["upload", "--wait", "--server", node.url, source]);
     const [video] = (await fetchJson(`${node.url}/api/v1/videos?sort=-created_at`)).items;
     const url = new URL(video.hls_url, node.url);
 

@@ -6,17 +6,7 @@ import { execFileSync } from "node:child_process";
 import { closeSync, cpSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fetchJson, isOk } from "./api.mjs";
-import {
-  atExit,
-  freePort,
-  isRunning,
-  killNow,
-  removeFolder,
-  run,
-  start,
-  stop,
-  temporaryFolder,
-} from "./process.mjs";
+import { atExit, freePort, isRunning, killNow, removeFolder, run, start, stop, temporaryFolder } from "./process.mjs";
 import { pause, until } from "./wait.mjs";
 
 // A shell may have these for another node.
@@ -93,7 +83,7 @@ export class TestNode {
 
   /** Runs a command of the program at this node, as `token` if there is one. Returns what it prints. */
   command(words, token) {
-    const all = [...words, "--to", this.url, ...(token ? ["--api-token", token] : [])];
+    const all = [...words, "--server", this.url, ...(token ? ["--api-token", token] : [])];
     return execFileSync(this.program, all, { stdio: ["ignore", "pipe", "pipe"] })
       .toString()
       .trim();
@@ -147,13 +137,17 @@ export class TestNode {
 
   /** Waits until a new cluster has the newest format level. Released binaries are ready before that. */
   async formatLevel() {
-    const finalise = () => run(this.program, ["cluster", "raise", "--json", "--to", this.url]);
+    const finalise = () => run(this.program, ["cluster", "finalise", "--json", "--server", this.url]);
     await until("the format level is raised", async () => {
       const answer = await fetch(`${this.url}/api/v1/cluster/level`);
       // The first release has no format levels.
       if (answer.status === 404) return true;
       // The CLI needs no token, because it uses the node's Unix socket.
-      if (answer.status === 401) return finalise().then(({ stdout }) => JSON.parse(stdout).next === null, () => false);
+      if (answer.status === 401)
+        return finalise().then(
+          ({ stdout }) => JSON.parse(stdout).next === null,
+          () => false,
+        );
       return answer.ok && (await answer.json()).next === null;
     });
   }
@@ -225,7 +219,7 @@ export class TestCluster {
     await first.formatLevel();
     for (const node of others) {
       const role = ["--role", node.role ?? "voter"];
-      await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--to", first.url) });
+      await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--server", first.url) });
     }
     // On a busy machine, a new voter can cause an election.
     await first.ready();
@@ -239,7 +233,7 @@ export class TestCluster {
 
   /** Applies the configuration file to the cluster. */
   apply() {
-    return this.run("apply", "--to", this.nodes[0].url, this.config);
+    return this.run("apply", "--server", this.nodes[0].url, this.config);
   }
 
   /** Runs the program and returns its output. */

@@ -29,7 +29,7 @@ export const startWithEngine = async (program, name, engine) => {
 export const setUpSpeech = async (node, size) => {
   const file = join(CACHE, `whisper-${size}.ggml`);
   if (!existsSync(file)) await run(node.program, ["transcripts", "setup", "--model", size, "--output", file]);
-  await run(node.program, ["transcripts", "setup", "--model-only", "--model", file, "--to", node.url]);
+  await run(node.program, ["transcripts", "setup", "--model-only", "--model", file, "--server", node.url]);
   const isReady = async () => (await fetchJson(`${node.url}/api/v1/speech`)).missing.length === 0;
   await until("speech recognition is set up", isReady, 120);
   return file;

@@ -31,7 +31,7 @@ export const gpuInState = (node, state, observer = node) => {
 /** Uploads a file and waits for its jobs. Returns its playlist's URL, and its jobs with their logs. */
 export const render = async (node, file) => {
   const api = (path) => fetchJson(`${node.url}/api/v1/${path}`);
-  await run(node.program, ["upload", "--wait", file, "--to", node.url]);
+  await run(node.program, ["upload", "--wait", file, "--server", node.url]);
   const video = (await api("videos")).items.find(({ filename }) => file.endsWith(`/${filename}`));
   const finished = async () => {
     const { items } = await api(`jobs?video=${video.id}&limit=200`);

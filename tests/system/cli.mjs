@@ -60,6 +60,8 @@ const onTerminal = (command, input = "") =>
     env: { ...env, PROGRAM: node.program, SHELL: "/bin/sh", NO_COLOR: "1" },
   });
 
+const pipedWithErrors = (command) => spawnSync("sh", ["-c", `"$0" ${command} 2>&1`, node.program], options).stdout;
+
 function section(name, check) {
   check();
   console.log(`ok: ${name}`);
@@ -93,11 +95,10 @@ section("partial names and positions in seconds", () => {
   assert.deepEqual(range(one("subclips", "create", "interview", "--in", "1s", "--out", "2s")), [25, 50]);
 });
 
-section("ls puts the name first on a terminal, and the id first in a pipe", () => {
-  assert.match(text("ls", "interview"), new RegExp(`^ID .*\n${interview.id} .*interview\\.mp4\n`));
-  const terminal = onTerminal("ls interview");
-  assert.equal(terminal.status, 0, `${terminal.error ?? terminal.stdout}`);
-  assert.match(terminal.stdout, /^NAME .*\r?\ninterview\.mp4 /m);
+section("a pipe gets the same output as a terminal", () => {
+  assert.match(text("ls", "interview"), new RegExp(`^NAME .*\ninterview\\.mp4 .*${interview.id}\n`));
+  for (const command of ["ls", "show interview", "subclips ls", "jobs ls --all", "proxies presets", "tokens ls"])
+    assert.equal(onTerminal(command).stdout.replaceAll("\r", ""), pipedWithErrors(command), command);
 });
 
 section("set with a partial name, --sort name, and -o -", () => {
@@ -108,14 +109,14 @@ section("set with a partial name, --sort name, and -o -", () => {
     assert.match(local.spawn([...command.split(" "), "-o", "-"]).stderr, /to standard output\.$/m);
 });
 
-section("on a terminal, audio has no resolution, and show lists subtitles", () => {
+section("audio has no resolution, and show lists subtitles", () => {
   spawnSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "sine=d=1", "radio.wav"], options);
   writeFileSync(join(home, "speech.srt"), "1\n00:00:00,000 --> 00:00:00,900\nHello\n");
   text("upload", "radio.wav", "--wait");
   text("transcripts", "import", "radio.wav", "speech.srt", "--language", "en");
-  const { stdout } = onTerminal("show radio.wav");
+  const stdout = text("show", "radio.wav");
   assert.match(stdout, /^subtitles +English/m);
-  assert.doesNotMatch(stdout + onTerminal("ls radio").stdout, /\d+x\d+/);
+  assert.doesNotMatch(stdout + text("ls", "radio"), /\d+x\d+/);
   text("rm", "--permanently", "radio.wav");
 });
 
@@ -255,7 +256,7 @@ section("comments", () => {
   writeFileSync(join(home, "markers.edl"), edl);
   const file = ["interview.mp4", "markers.edl", "--start", "00:00:00:00"];
   assert.equal(one("comments", "import", ...file).new_markers, 1);
-  assert.equal(one("markers", "import", ...file).new_markers, 0);
+  assert.equal(one("comments", "import", ...file).new_markers, 0);
   assert.equal(list("comments", "ls", "interview").find((each) => each.text === "Check focus").in_frame, 60);
 
   assert.match(text("comments", "export", "interview"), /\|M:.*Check focus/);
@@ -306,7 +307,7 @@ section("review links with the same title", () => {
     const error = fails(USAGE, "links", verb, "Review");
     for (const id of ids) assert(error.includes(id), error);
   }
-  assert(onTerminal("links ls").stdout.includes(ids[0]));
+  assert(text("links", "ls").includes(ids[0]));
   for (const id of ids) text("links", "rm", id);
 });
 
@@ -319,7 +320,7 @@ for (const [folder, source] of Object.entries({ day1: "testsrc", day2: "yuvtests
 section("cards and deleted videos with the same name", () => {
   fails(USAGE, "ls", "--card", "A001");
   const ids = list("cards", "ls").map((card) => one("ls", "--card", card.id).id);
-  assert.match(onTerminal(`rm ${ids[0]}`).stdout, /Moved v1\.mp4 to the trash/);
+  assert.match(text("rm", ids[0]), /Moved v1\.mp4 to the trash/);
   const error = fails(USAGE, "rm", "--permanently", "v1.mp4");
   for (const id of ids) assert(error.includes(id), error);
   text("rm", "v1.mp4");

@@ -15,9 +15,9 @@ const [, program = "target/debug/reelmesh"] = readArguments("disabled-user.mjs [
 const cluster = await TestCluster.start(program, ["a", "b", "c"]);
 const [{ url }] = cluster.nodes;
 let token;
-const cli = (...words) => cluster.run(...words, "--to", url, ...(token ? ["--api-token", token] : []));
+const cli = (...words) => cluster.run(...words, "--server", url, ...(token ? ["--api-token", token] : []));
 
-const enter = async (...words) => choosePassword(await cli("people", "add", ...words), "correct horse battery");
+const enter = async (...words) => choosePassword(await cli("users", "add", ...words), "correct horse battery");
 
 token = await enter("ana", "--admin");
 const ben = await enter("ben");
@@ -32,10 +32,10 @@ const statuses = () =>
 const all = (status) => async () => (await statuses()).every((one) => one === status);
 
 await until("ben is known to all nodes", all(200));
-await cli("people", "disable", "ben");
+await cli("users", "disable", "ben");
 const began = performance.now();
 await until("ben is out at all nodes", all(401));
 console.log(`shut out: at three nodes, ${Math.ceil(performance.now() - began)} ms after the command`);
-await cli("people", "enable", "ben");
+await cli("users", "enable", "ben");
 assert(await all(401)(), "what was ended stays so");
 await cluster.remove();

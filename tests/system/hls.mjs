@@ -16,7 +16,7 @@ await run("ffmpeg", [...`-v error ${inputs} -t 13 -c:v mpeg2video -q:v 4 -ac 2`.
 const subtitles = join(node.folder, "reel.en.srt");
 await writeFile(subtitles, "1\n00:00:01,000 --> 00:00:02,500\nGood morning.\n");
 await node.start();
-await run(node.program, ["upload", "--wait", video, subtitles, "--to", node.url]);
+await run(node.program, ["upload", "--wait", video, subtitles, "--server", node.url]);
 const { items } = await fetchJson(`${node.url}/api/v1/videos`);
 const playlist = node.url + items[0].hls_url;
 await step(process.execPath, ["scripts/lint-hls.mjs", playlist]);

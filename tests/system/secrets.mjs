@@ -6,7 +6,7 @@
 // @setup test
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";
@@ -29,7 +29,7 @@ const keep = (name, secret) => {
 let token;
 // Not blocking: `fetch` would miss that the node closes its idle connection meanwhile.
 const cli = async (...words) =>
-  (await run(node.program, [...words, "--to", node.url, ...(token ? ["--api-token", token] : [])])).stdout.trim();
+  (await run(node.program, [...words, "--server", node.url, ...(token ? ["--api-token", token] : [])])).stdout.trim();
 
 /** Chooses a password by the link of an invitation, and signs in anew with it. */
 const enter = async (name, link) => {
@@ -47,18 +47,18 @@ const enter = async (name, link) => {
   return keep(`cookie of ${name}`, cookieOf(signedIn));
 };
 
-token = await enter("person-0", await cli("people", "add", "person-0", "--admin"));
+token = await enter("person-0", await cli("users", "add", "person-0", "--admin"));
 const projects = ["Coast", "Harbour", "Archive"];
 for (const project of projects) await cli("projects", "add", project);
 for (let number = 1; number <= projects.length; number += 1) {
   const name = `person-${number}`;
-  await enter(name, await cli("people", "add", name));
+  await enter(name, await cli("users", "add", name));
   await cli("projects", "member", projects[number % 3], name, "editor");
 }
 keep("API token", await cli("token", "create", "--api", "--name", "edit bay", "--project", "Coast"));
 
 await cli("backup", join(node.folder, "backup"));
-const lists = [["people", "ls"], ["projects", "ls"], ["token", "ls"], ["trail"]];
+const lists = [["users", "ls"], ["projects", "ls"], ["token", "ls"], ["audit"]];
 const answers = await Promise.all(lists.map((words) => cli(...words, "--json")));
 const doctor = run(node.program, ["doctor", "--config", node.config, "--node", node.name]);
 answers.push((await doctor.catch((error) => error)).stdout);

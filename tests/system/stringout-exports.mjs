@@ -44,7 +44,7 @@ for (const [index, [name, rate, timecode]] of SOURCES.entries()) {
 const OTHERS = ["photo.jpg", "room.wav"];
 await run("ffmpeg", [..."-v error -f lavfi -i testsrc2=s=64x48 -frames:v 1".split(" "), file("photo.jpg")]);
 await run("ffmpeg", [..."-v error -f lavfi -i sine=d=2:r=48000".split(" "), file("room.wav")]);
-await run(program, ["upload", ...SOURCES.map(([name]) => file(name)), ...OTHERS.map(file), "--to", node.url]);
+await run(program, ["upload", ...SOURCES.map(([name]) => file(name)), ...OTHERS.map(file), "--server", node.url]);
 let videos = [];
 await until(
   "all videos are analysed",
@@ -77,7 +77,7 @@ cli("set", "50", "--rating", "4", "--description", '=Marta & "Åsa"\n<on\tdeck>'
 cli("tags", "add", "50.mov", "boats", "dawn");
 cli("fields", "50.mov", "scene=12A", "shot=sh010", "tape=T9");
 cli("tags", "add", "secret.mov", "secret");
-const removal = await run(program, ["rm", "secret.mov", "--to", node.url]);
+const removal = await run(program, ["rm", "secret.mov", "--server", node.url]);
 assert.match(removal.stderr, /leaves a gap in the string-out "Selects"/);
 
 for (const rate of ["29.97", "25"]) {

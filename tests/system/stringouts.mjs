@@ -27,8 +27,8 @@ await cluster.form();
 const [{ url }] = cluster.nodes;
 const sources = await makeSources(cluster.folder);
 for (const node of cluster.nodes) await node.encoders();
-await cluster.run("upload", "--to", url, ...sources.map(({ path }) => path));
-const invitation = await cluster.run("people", "add", "ana", "--admin", "--to", url);
+await cluster.run("upload", "--server", url, ...sources.map(({ path }) => path));
+const invitation = await cluster.run("users", "add", "ana", "--admin", "--server", url);
 const token = await choosePassword(invitation, "correct horse battery");
 
 /** @type {(method: string, path: string, body?: object) => Promise<Response>} */
@@ -163,7 +163,7 @@ console.log(`guests get only the shared frames and audio; ${urls.length} outdate
 
 // The audio files are uploaded last, so that they can't be synced to a video that is still to be checked.
 const [still, voice, rightOnly] = await makeSources(cluster.folder, STILL_AND_AUDIO);
-await cluster.run("upload", "--to", url, "--api-token", token, still.path, voice.path, rightOnly.path);
+await cluster.run("upload", "--server", url, "--api-token", token, still.path, voice.path, rightOnly.path);
 await identify([still, voice, rightOnly]);
 const held = [
   { source: still, from: 0, to: 15 },
@@ -174,7 +174,7 @@ const held = [
   { source: still, from: 0, to: 150 },
 ];
 const titles = await create(held);
-await cluster.run("stringouts", "trim", titles.id, "1", "--duration", "0.5s", "--to", url, "--api-token", token);
+await cluster.run("stringouts", "trim", titles.id, "1", "--duration", "0.5s", "--server", url, "--api-token", token);
 const titlesLink = await share({ stringouts: [titles.id] });
 await checkLink(titlesLink, new Timeline(FORMAT, held), [TITLE, still.id, voice.id], cluster.folder);
 console.log("stills are held, and an audio file plays over black");

@@ -34,11 +34,7 @@ let token = null;
 const isSource = async (url, video, file) => {
   const headers = token ? { authorization: `Bearer ${token}` } : {};
   const answer = await fetch(`${url}/api/v1/videos/${video}/original`, { headers });
-  assert.equal(
-    sha256(Buffer.from(await answer.arrayBuffer())),
-    file.sha256,
-    "the original is its source",
-  );
+  assert.equal(sha256(Buffer.from(await answer.arrayBuffer())), file.sha256, "the original is its source");
 };
 
 /** Returns how many bytes were acknowledged when the node was killed, and where the next node continued. */
@@ -63,10 +59,7 @@ const command = async (cluster) => {
   }
   const [code] = await ended;
   assert.equal(code, 0, "the command succeeds");
-  assert.ok(
-    dead && done && resumed !== null,
-    "the upload was interrupted, and went on",
-  );
+  assert.ok(dead && done && resumed !== null, "the upload was interrupted, and went on");
   assert.notEqual(done.node, dead);
   await isSource(cluster.node(done.node).url, done.video, file);
   return { dead, size, safe, resumed };
@@ -109,7 +102,8 @@ const inPage = async (cluster, browser, home, comeBack) => {
   const dead = NAMES[0];
   let interrupt;
   const interrupted = new Promise((resolve) => (interrupt = resolve));
-  const hold = (route) => (Number(route.request().headers()["upload-offset"]) > 0 ? interrupt(route) : route.fallback());
+  const hold = (route) =>
+    Number(route.request().headers()["upload-offset"]) > 0 ? interrupt(route) : route.fallback();
   await page.route("**/uploads/*", hold);
   await page.getByTestId("file-picker").setInputFiles(file.path);
   const row = page.locator(".upload-row").first();
@@ -122,9 +116,7 @@ const inPage = async (cluster, browser, home, comeBack) => {
     await pause(AWAY_MS);
     await comeBack();
   }
-  await page
-    .locator(".upload-row[data-phase=done]")
-    .waitFor({ timeout: 60_000 });
+  await page.locator(".upload-row[data-phase=done]").waitFor({ timeout: 60_000 });
   await isSource(sent.at(-1).to, await row.getAttribute("data-video"), file);
   await context.close();
   const { offset: resumed, to } = sent[before];
@@ -142,7 +134,7 @@ for (const copies of given.copies.split(",").map(Number)) {
   const cluster = await TestCluster.start(program, NAMES, settings);
   try {
     if (isGuarded) {
-      token = await cluster.run("token", "create", "--api", "--name", "test", "--to", cluster.nodes[0].url);
+      token = await cluster.run("token", "create", "--api", "--name", "test", "--server", cluster.nodes[0].url);
     }
     for (const by of given.by.split(",")) {
       const { dead, size, safe, resumed } = await ways[by](cluster, browser);

@@ -45,6 +45,6 @@ const node = await TestNode.create(program, "studio", { settings: `[notify]\npri
 await node.start();
 const clip = join(node.folder, "clip.mov");
 execFileSync("ffmpeg", [..."-v error -f lavfi -i testsrc2=s=160x90:r=25:d=0.4 -pix_fmt yuv420p".split(" "), clip]);
-execFileSync(node.program, ["upload", "--wait", "--to", node.url, clip]);
+execFileSync(node.program, ["upload", "--wait", "--server", node.url, clip]);
 runPythonTool("python", ["receive_webhook.py", node.url, RECEIVER]);
 process.exit(0);

@@ -104,7 +104,7 @@ async function reelmesh(binary, folder, { flags, keepsFiles }) {
   await node.encoders();
   await pause(SETTLE_MS);
   const cards = readdirSync(folder).map((name) => join(folder, name));
-  const time = await seconds(() => run(binary, ["upload", ...flags, "--to", node.url, ...cards]));
+  const time = await seconds(() => run(binary, ["upload", ...flags, "--server", node.url, ...cards]));
   // The kernel keeps the peak, so no sampling needs to compete with the node.
   const mebibytes = watchMemory(node.child.pid)().node;
   const { items } = await fetchJson(`${node.url}/api/v1/cards`);

@@ -53,7 +53,8 @@ const library = async (videos) => {
   };
 };
 
-const residentBytes = ({ pid }) => 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))[1]);
+const residentBytes = ({ pid }) =>
+  1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))[1]);
 
 /** Seconds until the first health check and the first list are answered, and the memory then. */
 const startOf = async (node, videos) => {
@@ -122,7 +123,7 @@ const keepUploading = (node) => {
     for (; isWanted; count += 1) {
       appendFileSync(file, freeBox(Buffer.from(String(count))));
       // The sender would be on another machine.
-      await run("nice", ["-n", "19", node.program, "upload", "--to", node.url, file]);
+      await run("nice", ["-n", "19", node.program, "upload", "--server", node.url, file]);
       await pause(1000);
     }
   })();

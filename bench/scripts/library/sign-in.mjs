@@ -20,9 +20,9 @@ const node = await TestNode.create(program, "bench");
 await node.start();
 let token;
 const cli = (...words) => node.command(words, token);
-token = await choosePassword(cli("people", "add", "admin", "--admin").trim(), PASSWORD);
+token = await choosePassword(cli("users", "add", "admin", "--admin").trim(), PASSWORD);
 for (let number = 0; number < NAMES; number += 1) {
-  await choosePassword(cli("people", "add", `known-${number}`).trim(), PASSWORD);
+  await choosePassword(cli("users", "add", `known-${number}`).trim(), PASSWORD);
 }
 
 const signIn = async (name, password) => {
@@ -79,9 +79,7 @@ const all = await Promise.all(
 isOver = true;
 const during = await meanwhile;
 const count = (status) => all.filter((one) => one.status === status).length;
-console.log(
-  `  ${AT_ONCE} people at once            ${count(200)} signed in, ${count(503)} asked to try again`,
-);
+console.log(`  ${AT_ONCE} people at once            ${count(200)} signed in, ${count(503)} asked to try again`);
 console.log(`  lists before              median ${at(before, 0.5)} ms   p99 ${at(before, 0.99)} ms`);
 console.log(`  lists meanwhile           median ${at(during, 0.5)} ms   p99 ${at(during, 0.99)} ms`);
 const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${node.child.pid}/status`, "utf8"));

@@ -131,7 +131,7 @@ const showClips = async () => {
   for (const name of readdirSync(folder).map((file) => basename(file, ".mp4"))) {
     if (only && !only.split(",").includes(name)) continue;
     const clip = join(folder, `${name}.mp4`);
-    await run(program, ["upload", "--wait", "--to", node.url, clip]);
+    await run(program, ["upload", "--wait", "--server", node.url, clip]);
     const [video] = (await fetchJson(`${node.url}/api/v1/videos?sort=-created_at`)).items;
     const results = [];
     for (const rung of RUNGS) results.push(await compareRung(clip, video, rung));

@@ -72,12 +72,12 @@ async function reelmesh(source, { keepTop = "never", isLazy = false, isReleased 
   const node = await TestNode.create(binary, "bench", { settings });
   await node.start();
   await node.encoders();
-  if (withProxy) await run(binary, ["rules", "create", "Dailies", "--preset", "dnxhr-lb", "--to", node.url]);
+  if (withProxy) await run(binary, ["rules", "create", "Dailies", "--preset", "dnxhr-lb", "--server", node.url]);
   await pause(SETTLE_MS);
   await prepareMachine();
 
   const start = performance.now();
-  await run(binary, ["upload", "--json", "--wait", "--to", node.url, source]);
+  await run(binary, ["upload", "--json", "--wait", "--server", node.url, source]);
   const ladder = (performance.now() - start) / 1000;
   if (withProxy) await waitForProxy(node);
   const wall = (performance.now() - start) / 1000;

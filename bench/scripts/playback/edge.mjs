@@ -107,7 +107,7 @@ createCertificate(work, "DNS:localhost,IP:127.0.0.1");
 const tls = `certificate = "${work}/cert.pem"\nprivate_key = "${work}/key.pem"`;
 const node = await TestNode.create(program, "edge", { section: tls, env: { REELMESH_LOG: "warn" } });
 await node.start();
-run(program, ["upload", await makeReel(program, join(work, "reel.mp4"), 8), "--to", node.url, "--wait"]);
+run(program, ["upload", await makeReel(program, join(work, "reel.mp4"), 8), "--server", node.url, "--wait"]);
 await node.stop();
 const { origin, path } = segment();
 await node.start();
@@ -137,11 +137,7 @@ const kinds = only.split(",");
 for (const count of CONNECTIONS) {
   const title = (kind) => `${kind}, ${count} connection${count > 1 ? "s" : ""}`;
   if (kinds.includes("h1"))
-    duel(
-      title("HTTP/1.1"),
-      ["reelmesh", () => wrk(node.url + path, count)],
-      ["nginx", () => wrk(nginx + path, count)],
-    );
+    duel(title("HTTP/1.1"), ["reelmesh", () => wrk(node.url + path, count)], ["nginx", () => wrk(nginx + path, count)]);
   if (kinds.includes("h2"))
     duel(
       title("HTTP/2 in TLS"),

@@ -57,7 +57,7 @@ function choosePositions() {
 
 /** Uploads `file`. Returns the video once all of it can be played, and the seconds since the end of the upload. */
 async function upload(node, file) {
-  const child = start(program, ["upload", "--json", "--to", node.url, file]);
+  const child = start(program, ["upload", "--json", "--server", node.url, file]);
   const exited = once(child, "exit");
   let uploaded;
   for await (const line of createInterface({ input: child.stdout })) {

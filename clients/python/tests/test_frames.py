@@ -10,7 +10,6 @@ from pathlib import Path
 
 from reelmesh import UploadError
 from reelmesh.frames import Pattern, parse_frame_rate, parse_frames
-from reelmesh.legacy import audio_of
 from reelmesh.sequence import Shot, expected_frames
 from reelmesh.tus import File, Source
 
@@ -66,13 +65,6 @@ class FilesTest(unittest.TestCase):
             data = b"".join(pack.read(offset, length) for offset in range(0, pack.size, length))
             with tarfile.open(fileobj=io.BytesIO(data)) as tar:
                 self.assertEqual({member.name: tar.extractfile(member).read() for member in tar}, contents)
-
-    def test_any_frames_find_the_audio(self) -> None:
-        for name in ["sh010_comp.1.exr", "sh010_comp.2.exr", "sh01.wav", "sh010.wav", "SH010_comp.WAV"]:
-            self.write(name)
-        pattern = self.folder / "sh010_comp.%d.exr"
-        self.assertEqual(audio_of(Shot.find(pattern, "1")).name, "SH010_comp.WAV")
-        self.assertEqual(audio_of(Shot.find(pattern, "2")).name, "SH010_comp.WAV")
 
     def test_empty_and_missing_frames_are_reported(self) -> None:
         self.write("a.1.exr")

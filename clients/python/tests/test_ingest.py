@@ -102,23 +102,21 @@ class IngestTest(ScriptedTest):
     def test_frames_are_sent_again_if_their_sequence_was_deleted_after_the_plan(self) -> None:
         self.write("a.1.exr", b"pixels")
         frame = {"role": "frame", "action": "stored", "shot": 0, "frame_number": 1, "video": "v"}
-        opening = [
-            plan(frame, shots=[{**SHOT, "needs_confirmation": True}]),
-            respond({"level": 5}),
-            respond({"video": "new"}),
-        ]
+        opening = [plan(frame, shots=[{**SHOT, "needs_confirmation": True}]), respond({"video": "new"})]
         node = self.serve(*opening, *TUS, problem(503, "busy"), respond(b"", 204), respond(VIDEO))
         self.client(node).upload_folder(self.folder)
 
-        self.assertIsNone(json.loads(node.requests[2].body)["project"])
-        self.assertIn(b"pixels", node.requests[5].body)
-        frames = json.loads(node.requests[7].body)["frames"]
+        self.assertIsNone(json.loads(node.requests[1].body)["project"])
+        self.assertIn(b"pixels", node.requests[4].body)
+        frames = json.loads(node.requests[6].body)["frames"]
         self.assertEqual(frames, [{"number": 1, "blake3": blake3(b"pixels").hexdigest()}])
 
-    def test_an_older_node_takes_files_but_no_folders(self) -> None:
+    def test_a_node_of_another_release_is_named_as_the_cause(self) -> None:
         self.write("a.mov")
-        level = respond({"level": 3})
-        client = self.client(self.serve(level, level, *TUS, respond(VIDEO), level, problem(404, "not_found")))
-        self.assertEqual(client.upload(self.path).id, "v")
-        self.assertRaisesRegex(reelmesh.ApiError, "bad_field", client.upload, self.path, fields={"Shot Name": "a"})
-        self.assertRaisesRegex(reelmesh.UploadError, "node_too_old", client.upload_folder, self.folder)
+        for headers, expected in [
+            ({}, "too new for the node .0.4.0 or earlier.*node_too_old"),
+            ({"Reelmesh_Version": "10.0.0"}, "too old for the node .10.0.0.*client_too_old"),
+            ({"Reelmesh_Version": reelmesh.__version__}, "No route.*route_not_found"),
+        ]:
+            node = self.serve(respond({"code": "route_not_found", "detail": "No route."}, 404, **headers))
+            self.assertRaisesRegex(reelmesh.ApiError, expected, self.client(node).upload_folder, self.folder)

@@ -238,6 +238,18 @@ class SequenceTest(unittest.TestCase):
         with self.assertRaisesRegex(reelmesh.ApiError, "would replace"):
             upload(patterns[1], folder=shots[0].sequence["folder"])
 
+    def test_a_shot_that_exceeds_a_plan_is_sent_in_parts(self) -> None:
+        pattern = copy_of_shot("long", "sh045")
+        write_wav(pattern.with_name("sh045.wav"), 45)
+        with mock.patch("reelmesh.sequence.PLANNED_FILES", 3):
+            shot, _ = upload(pattern)
+        self.assertEqual(len(list(client.paginate(f"/videos/{shot.id}/frames"))), 6)
+        self.assertEqual([video.filename for video in client.search("sh045.wav")].count("sh045.wav"), 1)
+
+    def test_an_empty_file_is_refused(self) -> None:
+        Path("empty.mov").touch()
+        self.assertRaisesRegex(reelmesh.ApiError, "empty", client.upload, "empty.mov", project=PROJECT)
+
     def test_the_audio_arrives_once_without_the_first_frame(self) -> None:
         def with_cli(pattern: Path, frames: str) -> None:
             command = [os.environ["REELMESH"], "upload", pattern, "--project", PROJECT, "--frames", frames]

@@ -105,6 +105,10 @@ class TransportTest(ScriptedTest):
                 client.request("POST", "/luts", data=bytes(size))
         self.assertEqual([call.kwargs["timeout"] for call in send.call_args_list], [(10, 45), (45, 45)])
 
+    def test_an_unknown_status_is_not_taken_for_ready(self) -> None:
+        client = self.client(self.serve(respond({**VIDEO, "status": "shelved"})))
+        self.assertRaisesRegex(reelmesh.RenderError, "shelved.*unknown_status", client.wait, "v")
+
     def test_a_missing_token_names_its_variable(self) -> None:
         with reelmesh.Client(self.serve(problem(401, "token_missing")).url, "") as client:
             self.assertRaisesRegex(reelmesh.ApiError, "REELMESH_TOKEN.*token_missing", client.list_links)
@@ -198,10 +202,10 @@ class TransportTest(ScriptedTest):
 
     def test_waiting_tolerates_newer_nodes(self) -> None:
         pending = respond({**VIDEO, "status": "thawing"}, Reelmesh_Pending="true")
-        node = self.serve(pending, respond({**VIDEO, "status": "shelved", "mood": "calm", "warnings": ["It is dark."]}))
+        node = self.serve(pending, respond({**VIDEO, "mood": "calm", "warnings": ["It is dark."]}))
         with self.assertLogs("reelmesh", "WARNING") as logs:
             video = self.client(node).wait(reelmesh.Video.parse(VIDEO))
-        self.assertEqual((video.status, video.data["mood"], video.fields), ("shelved", "calm", {}))
+        self.assertEqual((video.status, video.data["mood"], video.fields), ("ready", "calm", {}))
         self.assertEqual(logs.output, ["WARNING:reelmesh:a.mov: It is dark."])
         self.assertEqual(node.requests[0].path, "/api/v1/videos/v?wait=25")
 

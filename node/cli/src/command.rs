@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 
-use crate::editing::timeline_import;
 use crate::output::interruptible;
 use crate::{
     Error, Shared, access, block_on, cluster, editing, examples, library, notify, playback, render,
@@ -74,7 +73,7 @@ pub(crate) enum Command {
     #[command(aliases = ["transcript", "subtitles"], after_help = examples!("transcripts create interview.mov --wait", "transcripts export interview.mov -o interview.srt"))]
     Transcripts(transcripts::Args),
     /// Create and download proxies.
-    #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/", "proxies create --card A001 --wait", "download --card A001 --proxies -o A001.zip"))]
+    #[command(subcommand, alias = "proxy", after_help = examples!("proxies create interview.mov -o Proxies/", "proxies create --card A001 --wait", "download --card A001 --proxies -o A001.zip"))]
     Proxies(editing::proxy::Action),
     /// Manage rules that create proxies automatically.
     #[command(alias = "rule", after_help = examples!("rules create Dailies --camera \"ARRI*\""))]
@@ -93,7 +92,7 @@ pub(crate) enum Command {
     AudioTracks(playback::audio_tracks::Action),
 
     /// Read, write and resolve comments, or import markers from an NLE.
-    #[command(aliases = ["comment", "markers"], after_help = examples!("comments ls interview.mov"))]
+    #[command(alias = "comment", after_help = examples!("comments ls interview.mov"))]
     Comments(review::comments::Args),
     /// Manage video versions.
     #[command(after_help = examples!("versions ls trailer_v2.mov"))]
@@ -121,7 +120,7 @@ pub(crate) enum Command {
     #[command(after_help = examples!("whoami"))]
     Whoami(access::whoami::Args),
     /// Manage users.
-    #[command(aliases = ["user", "people"], after_help = examples!("users create anna@example.com --admin"))]
+    #[command(alias = "user", after_help = examples!("users create anna@example.com --admin"))]
     Users(access::users::Args),
     /// Manage projects and their members.
     #[command(alias = "project", after_help = examples!("projects create Documentary"))]
@@ -130,7 +129,7 @@ pub(crate) enum Command {
     #[command(alias = "token", after_help = examples!("tokens create --api --name ingest", "tokens create --pool night"))]
     Tokens(access::token::Args),
     /// Show the audit log (Activity in the web UI).
-    #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10", "audit --verify"))]
+    #[command(after_help = examples!("audit", "audit interview.mov --limit 10", "audit --verify"))]
     Audit(access::audit_log::Args),
     /// Manage webhooks.
     #[command(alias = "webhook", after_help = examples!("webhooks create https://hooks.example/reelmesh"))]
@@ -158,7 +157,7 @@ pub(crate) enum Command {
     #[command(alias = "pool", after_help = examples!("pools ls", "pools demand night"))]
     Pools(cluster::pools::Args),
     /// List or rotate the keys that sign playback URLs.
-    #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
+    #[command(subcommand, alias = "signing-key", after_help = examples!("signing-keys ls"))]
     SigningKeys(playback::signing_keys::Action),
     /// Generate a keepalived or reverse proxy configuration that puts all nodes behind one address.
     ///
@@ -170,8 +169,6 @@ pub(crate) enum Command {
     /// Manage videos. These commands also work without `videos`.
     #[command(subcommand, hide = true, alias = "video")]
     Videos(VideoCommand),
-    #[command(flatten)]
-    Replaced(ReplacedCommand),
 }
 
 #[derive(Debug, Subcommand)]
@@ -214,40 +211,10 @@ pub(crate) enum VideoCommand {
     Render(render::rerender::Args),
 }
 
-// Released commands that must keep working, although newer ones have replaced them.
-#[derive(Debug, Subcommand)]
-pub(crate) enum ReplacedCommand {
-    /// Replaced by `reelmesh subclips create`.
-    #[command(hide = true)]
-    Clip(editing::subclip::CreateArgs),
-    /// Replaced by `reelmesh subclips`.
-    #[command(subcommand, hide = true)]
-    Clips(timeline_import::one_step::Action),
-    /// Replaced by `reelmesh subclips import`.
-    #[command(hide = true)]
-    Import(timeline_import::Args),
-    /// Replaced by `reelmesh subclips export`.
-    #[command(hide = true)]
-    Export(editing::export::Args),
-    /// Replaced by `reelmesh proxies`.
-    #[command(hide = true)]
-    Proxy(editing::proxy::ProxyArgs),
-    /// Replaced by `reelmesh luts`.
-    #[command(hide = true)]
-    Look(editing::colour_transform::LookArgs),
-    /// Replaced by `reelmesh audio-sync`.
-    #[command(hide = true)]
-    Sound(editing::audio_sync::SoundArgs),
-    /// Replaced by `reelmesh links`.
-    #[command(hide = true)]
-    Share(review::review_link::ShareArgs),
-}
-
 impl Command {
     pub(crate) fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
         match self {
             Self::Video(command) | Self::Videos(command) => command.run(shared),
-            Self::Replaced(command) => command.run(shared),
             Self::Sequences(args) => block_on(library::sequence::run(shared, args)),
             Self::Trash(args) => block_on(library::trash::run(shared, args)),
             Self::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
@@ -263,9 +230,11 @@ impl Command {
             Self::Transcripts(args) => block_on(Box::pin(transcripts::run(shared, args))),
             Self::Proxies(action) => block_on(editing::proxy::run(shared, action)),
             Self::Rules(args) => block_on(editing::proxy_rules::run(shared, args)),
-            Self::Luts(args) => block_on(interruptible(args.run(shared))),
+            Self::Luts(args) => {
+                block_on(interruptible(editing::colour_transform::run(shared, args)))
+            }
             Self::Grades(action) => block_on(interruptible(editing::grade::run(shared, action))),
-            Self::AudioSync(args) => ReplacedCommand::Sound(args.into()).run(shared),
+            Self::AudioSync(args) => block_on(editing::audio_sync::run(shared, args)),
             Self::AudioTracks(action) => block_on(playback::audio_tracks::run(shared, action)),
             Self::Comments(args) => block_on(review::comments::run(shared, args)),
             Self::Versions(args) => block_on(review::versions::run(shared, args)),
@@ -306,23 +275,6 @@ impl VideoCommand {
             Self::Mv(args) => block_on(library::mv::run(shared, args)),
             Self::Rm(args) => block_on(library::rm::run(shared, args)),
             Self::Render(args) => block_on(render::rerender::run(shared, args)),
-        }
-    }
-}
-
-impl ReplacedCommand {
-    fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
-        match self {
-            Self::Clip(args) => block_on(editing::subclip::run_subclip(shared, args)),
-            Self::Clips(action) => block_on(timeline_import::one_step::run(shared, action)),
-            Self::Import(args) => block_on(timeline_import::run(shared, args)),
-            Self::Export(args) => block_on(editing::export::run(shared, args)),
-            Self::Proxy(args) => block_on(editing::proxy::run(shared, args.into())),
-            Self::Look(args) => {
-                block_on(interruptible(editing::colour_transform::run(shared, args)))
-            }
-            Self::Sound(args) => block_on(editing::audio_sync::run(shared, args)),
-            Self::Share(args) => block_on(review::review_link::run(shared, args.into())),
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Errors of commands, with exit codes and hints.
 
 use std::fmt;
-use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use super::{Shared, manual};
@@ -126,7 +125,6 @@ impl Error {
             let named = texts.find_map(|text| manual::pointer(text));
             // A list of failures would repeat the same link.
             if subject.is_none()
-                && std::io::stderr().is_terminal()
                 && let Some(pointer) = named.as_deref().or(self.manual.as_deref())
             {
                 eprintln!("{pointer}");

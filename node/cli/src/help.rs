@@ -196,7 +196,7 @@ mod tests {
         let mut program = with_groups(definition::<ClientOnly>(), &GROUPS);
         let help = program.render_help().to_string();
         assert!(help.contains("\nEditing:\n  subclips "), "{help}");
-        for hidden in ["\n  serve ", "\n  clip ", "__", "--to "] {
+        for hidden in ["\n  serve ", "\n  videos ", "__", "--to "] {
             assert!(!help.contains(hidden), "{help}");
         }
     }
@@ -211,8 +211,8 @@ mod tests {
             suggest_only_visible(&mut error, command);
             error.to_string()
         };
-        assert!(message(&["reelmesh", "peple"]).contains("'users'"));
+        assert!(message(&["reelmesh", "subtitle"]).contains("'transcripts'"));
         assert!(!message(&["reelmesh", "__mam"]).contains("__man"));
-        assert!(!message(&["reelmesh", "rm", "--forevr"]).contains("'--forever'"));
+        assert!(message(&["reelmesh", "upload", "--color-spac"]).contains("'--colour-space'"));
     }
 }

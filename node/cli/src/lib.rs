@@ -116,7 +116,6 @@ pub struct Shared {
     #[arg(
         help = "URL of a node, or several separated by commas [env: REELMESH_URL] [default: http://127.0.0.1:8080]",
         long = "server",
-        alias = "to",
         global = true,
         help_heading = GLOBAL_OPTIONS,
         value_name = "URL"

@@ -84,7 +84,7 @@ mod tests {
             for visible in ["audio-sync", "permanently", "server"] {
                 assert!(script.contains(visible), "{shell} lacks {visible}");
             }
-            for hidden in ["__url", "forever", "forget", "doubtful", "Replaced by"] {
+            for hidden in ["__url", "__man", "color-space"] {
                 assert!(!script.contains(hidden), "{shell} offers {hidden}");
             }
         }

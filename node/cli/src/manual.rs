@@ -1,7 +1,6 @@
 //! Links from help and errors to the manual, which every node serves.
 //!
 //! Pages are named by their path in the repository, which the link check of `xtask` verifies.
-//! Results and errors have links only on a terminal, because scripts read the piped output.
 
 use clap::Command;
 

@@ -49,7 +49,6 @@ pub(crate) fn duration(text: &str, rate: FrameRate) -> Result<u64, Error> {
 
 /// The numbers of the first and last frame; `None` if the video has none, or hasn't been analysed.
 pub(crate) fn frame_numbers(video: &Video) -> Option<NumberRange> {
-    // Older nodes don't send `first_frame_number`.
     if let Some(sequence) = &video.sequence {
         return sequence.frames;
     }

@@ -129,9 +129,9 @@ impl Bars {
         self.report(message, "warning", json!({ "message": message }));
     }
 
-    /// Prints a detail message, but only on a terminal.
+    /// Prints a line of text that has no JSON event.
     pub(crate) fn detail(&self, text: &str) {
-        if self.is_watched {
+        if !self.is_json {
             self.suspend(|| print_notice(text));
         }
     }
@@ -197,7 +197,6 @@ pub(crate) struct Progress {
     path: PathBuf,
     bar: ProgressBar,
     is_json: bool,
-    is_watched: bool,
     state: Arc<Mutex<State>>,
     last_line: Arc<Mutex<Option<Instant>>>,
     events: Arc<Mutex<UploadEvents>>,
@@ -230,7 +229,6 @@ impl Progress {
             path: path.to_owned(),
             bar,
             is_json,
-            is_watched,
             state: Arc::default(),
             last_line: Arc::default(),
             events: Arc::default(),
@@ -261,13 +259,6 @@ impl Progress {
             message = format!("{message}, resumed at {bytes}");
         }
         self.bar.set_message(message);
-    }
-
-    /// Prints a detail message, but only on a terminal.
-    pub(crate) fn detail(&self, text: &str) {
-        if self.is_watched {
-            self.bars.suspend(|| print_notice(text));
-        }
     }
 
     /// Adds bytes that are durable on the node, and returns their total.
@@ -361,9 +352,9 @@ pub(crate) fn print_notice(text: &str) {
     eprintln!("{text}");
 }
 
-/// Confirms a change on a terminal, for commands that print nothing in scripts.
+/// Confirms a change on standard error, unless the output is JSON.
 pub(crate) fn confirm(shared: &Shared, text: &str) {
-    if !shared.json && table::is_terminal() {
+    if !shared.json {
         print_notice(text);
     }
 }

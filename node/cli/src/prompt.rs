@@ -9,7 +9,11 @@ use super::{Error, Kind};
 
 /// Whether a user can see and answer a question.
 pub fn is_interactive() -> bool {
-    super::table::is_terminal() && io::stdin().is_terminal() && io::stderr().is_terminal()
+    // Unit tests are never asked, wherever they run.
+    !cfg!(test)
+        && io::stdin().is_terminal()
+        && io::stdout().is_terminal()
+        && io::stderr().is_terminal()
 }
 
 /// Asks for a line of text. Check [`is_interactive`] first.

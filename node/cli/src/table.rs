@@ -1,9 +1,6 @@
 //! Text tables with aligned columns, and formatters for their cells.
 //!
-//! Output on a terminal is for reading: name first, id last, local times and the web UI's terms.
-//! Piped output is for scripts, so its columns, labels and values never change after a release.
-
-use std::io::IsTerminal as _;
+//! Tables are for reading: name first, ID last and local times. Scripts use `--json`.
 
 use console::{Alignment, measure_text_width, pad_str};
 use jiff::tz::TimeZone;
@@ -15,65 +12,12 @@ use crate::Shared;
 /// Widest column in terminal cells. A longer value shifts the rest of its own row.
 const COLUMN_MAX: usize = 64;
 
-/// Width at which [`print_released`] truncates piped values.
-const RELEASED_COLUMN_MAX: usize = 48;
-
 /// Minimum width of the labels in [`details`].
 const LABEL_WIDTH: usize = 12;
 
-/// Released headings, and their replacements on a terminal.
-const HEADINGS: [(&str, &str); 15] = [
-    ("BEGINS AT", "OFFSET"),
-    ("BY", "DELETED BY"),
-    ("CUT", "RESULT"),
-    ("ENDS", "EXPIRES"),
-    ("FOUND BY", "SYNC METHOD"),
-    ("KEPT UNTIL", "EXPIRES"),
-    ("LENGTH", "DURATION"),
-    ("LINE", "EVENT"),
-    ("LOOK", "ID"),
-    ("MARKER", "RESULT"),
-    ("SOUND", "STATE"),
-    ("TRIES", "ATTEMPTS"),
-    ("VIDEOS WITH", "CONDITIONS"),
-    ("WAITING", "QUEUED"),
-    ("WORK", "JOB"),
-];
-
-/// Whether standard output is a terminal.
-pub(crate) fn is_terminal() -> bool {
-    // Unit tests get piped output, wherever they run.
-    !cfg!(test) && std::io::stdout().is_terminal()
-}
-
-/// Chooses between the term for a terminal and the released one, which scripts may match.
-pub(crate) fn term<'a>(terminal: &'a str, piped: &'a str) -> &'a str {
-    if is_terminal() { terminal } else { piped }
-}
-
 /// Prints `rows` below the header `head`.
 pub fn print<const N: usize>(head: [&str; N], rows: &[[String; N]]) {
-    let order = if is_terminal() {
-        reading_order(head)
-    } else {
-        std::array::from_fn(|column| column)
-    };
-    print_lines(&lines(head, rows, order, COLUMN_MAX, None));
-}
-
-/// Like [`print()`], for a released table: when piped, it keeps its old headings and truncation.
-pub(crate) fn print_released<const N: usize>(head: [&str; N], rows: &[[String; N]]) {
-    if is_terminal() {
-        print(head.map(terminal_heading), rows);
-    } else {
-        let order = std::array::from_fn(|column| column);
-        print_lines(&lines(head, rows, order, RELEASED_COLUMN_MAX, Some("…")));
-    }
-}
-
-fn terminal_heading(old: &str) -> &str {
-    let found = HEADINGS.iter().find(|(released, _)| *released == old);
-    found.map_or(old, |(_, new)| *new)
+    print_lines(&lines(head, rows));
 }
 
 /// Prints one object: `value` as JSON, or else the `fields` that are not empty.
@@ -82,32 +26,13 @@ pub(crate) fn details(shared: &Shared, value: &impl serde::Serialize, fields: &[
         print_lines(&[crate::json!(value).to_string()]);
         return;
     }
-    print_lines(&detail_lines(fields, is_terminal()));
+    print_lines(&detail_lines(fields));
 }
 
-/// Like [`details`], but also aligns long labels when piped, which released output can't do.
-pub(crate) fn wide_details(
-    shared: &Shared,
-    value: &impl serde::Serialize,
-    fields: &[(&str, String)],
-) {
-    if shared.json {
-        details(shared, value, fields);
-    } else {
-        print_lines(&detail_lines(fields, true));
-    }
-}
-
-fn detail_lines(fields: &[(&str, String)], fits_labels: bool) -> Vec<String> {
+fn detail_lines(fields: &[(&str, String)]) -> Vec<String> {
     let fields = fields.iter().filter(|(_, text)| !text.is_empty());
-    let width = if fits_labels {
-        fields
-            .clone()
-            .map(|(label, _)| label.len())
-            .fold(LABEL_WIDTH, usize::max)
-    } else {
-        LABEL_WIDTH
-    };
+    let labels = fields.clone().map(|(label, _)| label.len());
+    let width = labels.fold(LABEL_WIDTH, usize::max);
 
     fields
         .map(|(label, text)| format!("{:<width$} {text}", label.to_lowercase()))
@@ -168,24 +93,19 @@ fn reading_order<const N: usize>(head: [&str; N]) -> [usize; N] {
     order
 }
 
-/// Aligns the columns in `order`. With an `ellipsis`, cells wider than `width_max` are truncated.
-fn lines<const N: usize>(
-    head: [&str; N],
-    rows: &[[String; N]],
-    order: [usize; N],
-    width_max: usize,
-    ellipsis: Option<&str>,
-) -> Vec<String> {
+/// Aligns the columns, in reading order.
+fn lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
+    let order = reading_order(head);
     let cleaned = |row: &[String; N]| row.each_ref().map(|cell| printable(cell));
     let rows: Vec<[String; N]> = rows.iter().map(cleaned).collect();
     let mut widths = head.map(measure_text_width);
     for row in &rows {
         for (width, cell) in widths.iter_mut().zip(row) {
-            *width = (*width).max(measure_text_width(cell)).min(width_max);
+            *width = (*width).max(measure_text_width(cell)).min(COLUMN_MAX);
         }
     }
     let line = |cells: [&str; N]| {
-        let cells = order.map(|at| pad_str(cells[at], widths[at], Alignment::Left, ellipsis));
+        let cells = order.map(|at| pad_str(cells[at], widths[at], Alignment::Left, None));
         cells.join("  ").trim_end().to_owned()
     };
     std::iter::once(line(head))
@@ -196,22 +116,9 @@ fn lines<const N: usize>(
         .collect()
 }
 
-/// Formats a time: in the local time zone on a terminal, and as RFC 3339 when piped.
+/// Formats a time in the local time zone.
 pub fn time(at: Timestamp) -> String {
-    if is_terminal() {
-        local(at, TimeZone::system())
-    } else {
-        at.to_string()
-    }
-}
-
-/// Like [`time`], but only the UTC date when piped.
-pub(crate) fn time_or_date(at: Timestamp) -> String {
-    if is_terminal() {
-        time(at)
-    } else {
-        at.to_string().chars().take(10).collect()
-    }
+    local(at, TimeZone::system())
 }
 
 fn local(at: Timestamp, zone: TimeZone) -> String {
@@ -244,7 +151,7 @@ pub fn count(number: u64, what: &str) -> String {
 
 /// Formats thousandths as a percentage.
 pub(crate) fn percent(permille: u16) -> String {
-    format!("{}{}", permille / 10, term("%", " %"))
+    format!("{}%", permille / 10)
 }
 
 #[cfg(test)]
@@ -258,10 +165,9 @@ mod tests {
             ("Known", "b".to_owned()),
         ];
         assert_eq!(
-            detail_lines(&fields, true),
+            detail_lines(&fields),
             ["previous owner a", "known          b"]
         );
-        assert_eq!(detail_lines(&fields, false)[1], "known        b");
     }
 
     #[test]
@@ -270,7 +176,7 @@ mod tests {
             ["影片.mp4".to_owned(), "ready".to_owned()],
             ["reel.mov".to_owned(), "failed".to_owned()],
         ];
-        let lines = lines(["NAME", "STATUS"], &rows, [0, 1], COLUMN_MAX, None);
+        let lines = lines(["NAME", "STATUS"], &rows);
         let columns: Vec<usize> = lines
             .iter()
             .zip(["STATUS", "ready", "failed"])
@@ -285,12 +191,12 @@ mod tests {
             "a\nb\u{1b}[2J\u{9b}c\u{202e}d".to_owned(),
             "影片 Café".to_owned(),
         ]];
-        let lines = lines(["A", "B"], &rows, [0, 1], COLUMN_MAX, None);
+        let lines = lines(["A", "B"], &rows);
         assert_eq!(lines[1], "a b [2J c d  影片 Café");
     }
 
     #[test]
-    fn a_terminal_shows_the_name_first_and_the_id_last() {
+    fn the_name_comes_first_and_the_id_last() {
         assert_eq!(
             reading_order(["ID", "STATUS", "SIZE", "NAME"]),
             [3, 1, 2, 0]
@@ -300,26 +206,10 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_has_the_terms_of_the_web_ui() {
-        let head = ["VIDEO", "SOUND", "BEGINS AT"].map(terminal_heading);
-        assert_eq!(head, ["VIDEO", "STATE", "OFFSET"]);
-    }
-
-    #[test]
-    fn long_cells_are_truncated_only_on_request() {
-        let rows = [["abcdefgh".to_owned(), "x".to_owned()]];
-        let row = |ellipsis| lines(["A", "B"], &rows, [0, 1], 4, ellipsis).remove(1);
-        assert_eq!(row(None), "abcdefgh  x");
-        assert_eq!(row(Some("…")), "abc…  x");
-    }
-
-    #[test]
-    fn times_are_local_unless_piped() {
+    fn times_are_local() {
         let at: Timestamp = "2027-01-01T22:30:47.061Z".parse().unwrap();
         let berlin = TimeZone::fixed(jiff::tz::offset(1));
         assert_eq!(local(at, berlin), "2027-01-01 23:30");
-        assert_eq!(time(at), "2027-01-01T22:30:47.061Z");
-        assert_eq!(time_or_date(at), "2027-01-01");
     }
 
     #[test]

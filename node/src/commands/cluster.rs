@@ -44,7 +44,7 @@ pub(crate) enum Cluster {
     /// This raises the data format level (the version of the format in which the cluster stores its
     /// data) to the highest that all nodes support. By default, this happens automatically a day
     /// after the last node is upgraded.
-    #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
+    #[command(alias = "finalize", after_help = examples!("cluster finalise"))]
     Finalise,
     /// Replace the cluster's certificate authority (CA), without downtime.
     ///
@@ -248,12 +248,6 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let applied: Applied = client.post_json("/cluster/apply", &request).await?;
     client.drop_refused_token().await;
     let needs_restart = report(shared, &config, &applied);
-    if !applied.compared_settings {
-        say(
-            shared,
-            "This node runs an older version, which applies only the node list from the file. To apply the settings too, run this command against an upgraded node.",
-        );
-    }
     if !shared.json {
         Box::pin(report_kept_rules(&client, &config)).await;
     }
@@ -277,15 +271,7 @@ async fn dry_run(
     config: &Config,
     request: &Apply,
 ) -> Result<(), Error> {
-    let planned: Applied = client
-        .post_json("/cluster/apply/preview", request)
-        .await
-        .map_err(|error| match error.kind() {
-            Kind::NotFound => error.hint(
-                "nothing was changed; if the node runs an older version, upgrade it to use --dry-run",
-            ),
-            _ => error,
-        })?;
+    let planned: Applied = client.post_json("/cluster/apply/preview", request).await?;
 
     let needs_restart = report(shared, config, &planned);
     if planned.sentences.is_empty() && !needs_restart {
@@ -302,7 +288,7 @@ async fn dry_run(
     reason = "this is the command line"
 )]
 fn report(shared: &Shared, config: &Config, applied: &Applied) -> bool {
-    let restarts = config.restarts(&applied.started_with, applied.announces_urls);
+    let restarts = config.restarts(&applied.started_with);
     for sentence in applied.sentences.iter().chain(&restarts) {
         say(shared, sentence);
     }

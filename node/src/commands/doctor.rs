@@ -16,9 +16,9 @@ use node_cli::cluster::findings::{self, Finding, Severity};
 use node_cli::cluster::nodes::describe_level;
 use node_cli::{Error, Kind, Shared};
 use node_storage::origin::check::{Outcome, Step};
+use protocol::cluster::readiness::Readiness;
 use protocol::format_level::FormatLevel;
 use rustix::process::geteuid;
-use serde::Deserialize;
 
 use super::upgrade_preview::{self, Records};
 use super::{machine, origin};
@@ -31,14 +31,6 @@ pub(crate) struct Args {
     /// Render sample videos on each GPU and in software, and print a report that compares them.
     #[arg(long)]
     gpu: bool,
-}
-
-/// Response of `/readyz`.
-#[derive(Debug, Deserialize)]
-struct Readiness {
-    reasons: Vec<String>,
-    #[serde(default)]
-    warnings: Vec<String>,
 }
 
 /// Configuration file, data folder and environment file of a node installed from a package.
@@ -61,13 +53,18 @@ pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
         ..shared.clone()
     };
     let client = Client::new(&local)?;
-    let running = client.readiness::<Readiness>().await;
+    let running = client.readiness().await;
     let mut steps = Vec::new();
-    let warnings = running.as_ref().map(|ready| ready.warnings.as_slice());
-    app::examine(&config, &node, &node_cli::environment, warnings, |step| {
-        origin::print_step(shared, &step);
-        steps.push(step);
-    })
+    app::examine(
+        &config,
+        &node,
+        &node_cli::environment,
+        running.as_ref(),
+        |step| {
+            origin::print_step(shared, &step);
+            steps.push(step);
+        },
+    )
     .await;
     for step in cluster(&client, &config, running).await {
         origin::print_step(shared, &step);
@@ -192,10 +189,7 @@ async fn cluster(client: &Client, config: &Config, running: Option<Readiness>) -
         return vec![step("node", Outcome::Skipped, seen, None)];
     };
     let mut steps: Vec<Step> = Vec::new();
-    let is_rejected = readiness
-        .reasons
-        .iter()
-        .any(|reason| findings::is_rejection(reason));
+    let is_rejected = readiness.rejection().is_some();
     for reason in readiness.reasons {
         steps.push(step("node", Outcome::Failed, reason, None));
     }
@@ -219,7 +213,6 @@ async fn cluster(client: &Client, config: &Config, running: Option<Readiness>) -
             steps.push(step("cluster", outcome, error.to_string(), hint));
         }
         Ok(page) => {
-            // Older nodes do not have this route.
             if let Ok(level) = client.fetch::<ClusterLevel>("/cluster/level", &[]).await {
                 let sentence = describe_level(&level, now());
                 if !sentence.is_empty() {
@@ -248,7 +241,7 @@ async fn cluster(client: &Client, config: &Config, running: Option<Readiness>) -
             if let Some(seen) = findings::last_backup(&page.items, now()) {
                 steps.push(step("backup", Outcome::Ok, seen, None));
             }
-            // Older nodes do not have this route. Speech recognition is optional.
+            // Speech recognition is optional.
             if let Ok(setup) = client.fetch::<SpeechSetup>("/speech", &[]).await {
                 if let Some(model) = setup.model {
                     let seen = format!("the speech model is {}", model.name);

@@ -13,7 +13,7 @@ pub(crate) struct Args {
     machine: machine::Args,
     /// Confirm that the other nodes are permanently lost. Without this flag, the command only
     /// reports what data this node holds.
-    #[arg(long = "confirm-nodes-lost", alias = "others-are-gone")]
+    #[arg(long = "confirm-nodes-lost")]
     others_are_gone: bool,
     #[command(flatten)]
     access: AccessArgs,

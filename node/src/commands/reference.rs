@@ -14,8 +14,8 @@ You can refer to a video by its name, its name without the extension, a unique p
 Commands that delete need the exact name or the full ID.
 A duration is a number with a unit, such as `1h` or `14d`.
 
-On a terminal, tables show the name first and times in your local time zone.
-Piped output keeps a stable format, with times in UTC. For scripts, use `--json`.";
+Tables show times in your local time zone, and can change between releases.
+For scripts, use `--json`.";
 
 const ENVIRONMENT_AND_EXIT_CODES: &str = "\
 ## Environment variables

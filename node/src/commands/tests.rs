@@ -98,19 +98,15 @@ fn synonyms_parse() {
         "videos ls",
         "video delete a.mov",
         "proxy ls a.mov",
-        "clips ls",
-        "markers ls a.mov",
         "cards --json list",
         "node ls",
         "job list --all",
-        "job list --state waiting",
+        "job list --state queued",
         "user delete anna",
         "link add a.mov",
         "cluster finalize",
         "bins add Selects a.mov",
         "bins remove Selects a.mov",
-        "projects seal Documentary",
-        "projects unseal Documentary",
     ] {
         assert_parses(&format!("reelmesh {line}"));
     }

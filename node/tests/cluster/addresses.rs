@@ -16,7 +16,7 @@ fn voters_elect_a_leader_after_all_their_ports_have_changed() {
         let token = cluster.token(0);
         cluster.start(at, Some(&token));
     }
-    done(&["apply", &file, "--to", &cluster.machines[0].url]);
+    done(&["apply", &file, "--server", &cluster.machines[0].url]);
     for at in 0..NAMES.len() {
         eventually("all are voters", || {
             let nodes = cluster.nodes(at);

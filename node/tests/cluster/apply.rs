@@ -48,7 +48,7 @@ fn wrong_files_are_refused_and_loosening_is_reported() {
         (&text.replace("private = true", ""), "omits keys"),
     ] {
         fs::write(&file, wrong).expect("written");
-        let error = refused(&["apply", &file, "--no-wait", "--to", &url]);
+        let error = refused(&["apply", &file, "--no-wait", "--server", &url]);
         assert!(error.contains(reason), "{error}");
         assert!(error.contains("othing was changed"), "{error}");
         reload(&cluster);
@@ -71,13 +71,13 @@ fn wrong_files_are_refused_and_loosening_is_reported() {
         (&["--dry-run"][..], "delivery.private would be false"),
         (&[], "delivery.private is now false"),
     ] {
-        let output = reelmesh(&[&["apply", &settings, "--to", &url], flags].concat());
+        let output = reelmesh(&[&["apply", &settings, "--server", &url], flags].concat());
         assert!(output.status.success(), "{output:?}");
         assert!(String::from_utf8_lossy(&output.stdout).contains(change));
         let warnings = String::from_utf8_lossy(&output.stderr);
         assert!(warnings.contains("Warning: The file loosens delivery.private"));
     }
-    let audit = done(&["audit", "--to", &url]);
+    let audit = done(&["audit", "--server", &url]);
     let entry = "loosened the setting delivery.private from true to false";
     assert_eq!(audit.matches(entry).count(), 1, "{audit}");
 }

@@ -45,14 +45,14 @@ fn replace_first_node(cluster: &mut Cluster) -> Identity {
     done(&["cluster", "init", "--config", &file, "--node", "a"]);
     cluster.start(0, None);
     for at in [1, 2] {
-        let token = done(&["tokens", "create", "--role", "learner", "--to", &first]);
+        let token = done(&["tokens", "create", "--role", "learner", "--server", &first]);
         cluster.start(at, Some(token.trim()));
     }
     wait_for_holders(cluster, &["a"]);
-    done(&["apply", &file, "--to", &first]);
+    done(&["apply", &file, "--server", &first]);
     wait_for_holders(cluster, &["a", "b", "c"]);
 
-    done(&["nodes", "rm", "a", "--to", &second]);
+    done(&["nodes", "rm", "a", "--server", &second]);
     cluster.machines[0].kill();
     fs::rename(cluster.path("a"), cluster.path("removed")).expect("moved");
     let token = cluster.token(1);
@@ -92,12 +92,12 @@ fn promoted_voters_admit_nodes_and_a_rotation_locks_out_the_removed_voter() {
                     "--role=voter",
                     "--valid-for",
                     "1s",
-                    "--to",
+                    "--server",
                     &third,
                 ]);
             }
         });
-        let rotated = reelmesh(&["cluster", "rotate-ca", "--json", "--to", &second]);
+        let rotated = reelmesh(&["cluster", "rotate-ca", "--json", "--server", &second]);
         is_rotating.store(false, Ordering::Relaxed);
         rotated
     });
@@ -135,7 +135,7 @@ fn promoted_voters_admit_nodes_and_a_rotation_locks_out_the_removed_voter() {
     fs::rename(cluster.path("removed"), cluster.path("a")).expect("moved");
     cluster.start(0, None);
     eventually("it reports its removal", || {
-        let status = reelmesh(&["status", "--to", &cluster.machines[0].url]);
+        let status = reelmesh(&["status", "--server", &cluster.machines[0].url]);
         let text = String::from_utf8_lossy(&status.stdout);
         text.contains("will not sync").then_some(())
     });

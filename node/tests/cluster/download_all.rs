@@ -43,7 +43,7 @@ fn write(path: &Path, content: &str) {
 fn download_all(cluster: &Cluster) -> (Option<i32>, Value) {
     let (url, out) = (&cluster.machines[0].url, cluster.path("out"));
     let out = out.to_str().expect("UTF-8");
-    let output = reelmesh(&["download", "--all", "-o", out, "--json", "--to", url]);
+    let output = reelmesh(&["download", "--all", "-o", out, "--json", "--server", url]);
     let text = String::from_utf8_lossy(&output.stdout);
     let mut lines = text.lines().flat_map(serde_json::from_str::<Value>);
     let summary = lines.find(|line| line["event"] == "summary");
@@ -62,7 +62,7 @@ fn add_subtitles(root: &Path, url: &str) {
     for (name, text) in [("reel.en", "old"), ("reel.en", "new"), ("stray", "stray")] {
         let file = root.join(format!("{text}/{name}.srt"));
         write(&file, &srt(text));
-        done(&["upload", "--to", url, file.to_str().expect("UTF-8")]);
+        done(&["upload", "--server", url, file.to_str().expect("UTF-8")]);
     }
     let correct = "transcripts correct reel.mp4 --transcript reel.en.srt --at 0 --text fixed --to";
     done(&correct.split(' ').chain([url]).collect::<Vec<_>>());
@@ -76,13 +76,21 @@ fn an_unavailable_file_does_not_stop_the_download_of_a_card() {
     for (name, content) in CARD {
         write(&cluster.path("A001").join(name), content);
     }
-    done(&["upload", "--to", url, &path("A001")]);
+    done(&["upload", "--server", url, &path("A001")]);
     let (first, content) = CARD[0];
     let hash = blake3::hash(content.as_bytes()).to_hex();
     let blob = path(&format!("a/blobs/{}/{hash}", &hash[..2]));
     fs::remove_file(blob).expect("removed");
 
-    let error = refused(&["cards", "download", "A001", "-o", &path("out"), "--to", url]);
+    let error = refused(&[
+        "cards",
+        "download",
+        "A001",
+        "-o",
+        &path("out"),
+        "--server",
+        url,
+    ]);
     let expected = format!("Missing: {first}: ");
     assert!(error.contains(&expected), "{error}");
     let out = cluster.path("out");
@@ -105,11 +113,13 @@ fn every_file_can_be_downloaded_extracted_and_restored() {
     write(&root.join("one/take.mov"), "first");
     write(&root.join("two/TAKE.mov"), "second");
     super::write_video(&path("reel.mp4"), "320x180", 1);
-    done(&["upload", "--to", &url, "--wait", &path("reel.mp4")]);
-    done(&["comments", "create", "reel.mp4", "Too dark", "--to", &url]);
-    done(&["tags", "add", "reel.mp4", "selects", "--to", &url]);
-    done(&["upload", "--to", &url, &path("A001")]);
-    done(&["upload", "--to", &url, &path("one/take.mov")]);
+    done(&["upload", "--server", &url, "--wait", &path("reel.mp4")]);
+    done(&[
+        "comments", "create", "reel.mp4", "Too dark", "--server", &url,
+    ]);
+    done(&["tags", "add", "reel.mp4", "selects", "--server", &url]);
+    done(&["upload", "--server", &url, &path("A001")]);
+    done(&["upload", "--server", &url, &path("one/take.mov")]);
     add_subtitles(&root, &url);
 
     let (code, summary) = download_all(&cluster);
@@ -138,8 +148,8 @@ fn every_file_can_be_downloaded_extracted_and_restored() {
     assert_eq!(download_all(&cluster).0, Some(0));
     assert!(!root.join("out").join(corrected).exists());
 
-    done(&["upload", "--to", &url, &path("two/TAKE.mov")]);
-    done(&["rm", "reel.mp4", "--to", &url]);
+    done(&["upload", "--server", &url, &path("two/TAKE.mov")]);
+    done(&["rm", "reel.mp4", "--server", &url]);
     let headers = [
         ("Upload-Length", "9"),
         ("Upload-Metadata", "filename bGF0ZS5tb3Y="),
@@ -156,7 +166,7 @@ fn every_file_can_be_downloaded_extracted_and_restored() {
     assert_eq!(read("out/originals/Library/TAKE-2.mov"), "second");
     assert!(root.join("out/originals/Library/reel.mp4").exists());
 
-    let public = refused(&["backup", &path("a/origin/x.backup"), "--to", &url]);
+    let public = refused(&["backup", &path("a/origin/x.backup"), "--server", &url]);
     assert!(public.contains("inside the origin"), "{public}");
     let backup = eventually("a scheduled backup", || {
         let files = fs::read_dir(root.join("a/backups")).ok()?.flatten();

@@ -44,7 +44,7 @@ fn certificates_follow_new_nodes_and_a_rotation_and_outlive_the_first_node() {
     done(&["cluster", "init", "--config", &file, "--node", "a"]);
     cluster.start(0, None);
     let original = working_ca(&cluster, 0);
-    assert_eq!(done(&["cluster", "https-ca", "--to", &first]), original);
+    assert_eq!(done(&["cluster", "https-ca", "--server", &first]), original);
     let profile = cluster.fetch(0, "/api/v1/https-ca.mobileconfig");
     let expected = node_base::authority::https::apple_profile(&original).expect("valid");
     assert_eq!(profile, Some(expected.into_bytes()));
@@ -52,7 +52,7 @@ fn certificates_follow_new_nodes_and_a_rotation_and_outlive_the_first_node() {
     // The running voter doesn't know this name.
     configure(&cluster, "name = \"c\"", "certificate_names = [\"c.test\"]");
     for at in [1, 2] {
-        let token = done(&["tokens", "create", "--role", "learner", "--to", &first]);
+        let token = done(&["tokens", "create", "--role", "learner", "--server", &first]);
         cluster.start(at, Some(token.trim()));
         working_ca(&cluster, at);
     }
@@ -60,7 +60,7 @@ fn certificates_follow_new_nodes_and_a_rotation_and_outlive_the_first_node() {
     assert_eq!(trusted, [true, true, false]);
 
     let extended = working_ca(&cluster, 2);
-    done(&["cluster", "rotate-ca", "--to", &first]);
+    done(&["cluster", "rotate-ca", "--server", &first]);
     for at in 0..3 {
         eventually("the certificate is replaced", || {
             (!connects(&cluster, at, &extended)).then_some(())
@@ -69,7 +69,7 @@ fn certificates_follow_new_nodes_and_a_rotation_and_outlive_the_first_node() {
     }
     let rotated = working_ca(&cluster, 2);
 
-    done(&["apply", &file, "--to", &first]);
+    done(&["apply", &file, "--server", &first]);
     eventually("the voters have the key", || {
         let ca: CaStatus = cluster.json(1, "/api/v1/cluster/ca")?;
         (ca.key_holders.len() == 3).then_some(())

@@ -23,7 +23,7 @@ fn with_bin() -> Cluster {
         "bins",
         "create",
         "Selects",
-        "--to",
+        "--server",
         &cluster.machines[0].url,
     ]);
     cluster
@@ -31,7 +31,7 @@ fn with_bin() -> Cluster {
 
 fn check_has_bin(cluster: &Cluster, at: usize) {
     eventually("it is ready", || cluster.fetch(at, "/readyz"));
-    let bins = done(&["bins", "ls", "--to", &cluster.machines[at].url]);
+    let bins = done(&["bins", "ls", "--server", &cluster.machines[at].url]);
     assert!(bins.contains("Selects"), "{bins}");
 }
 
@@ -46,7 +46,7 @@ fn the_only_voter_replaces_its_damaged_keys_and_can_still_get_the_ca_key() {
             (ca.key_holders.len() == count).then_some(())
         });
     };
-    done(&["cluster", "rotate-ca", "--to", &url]);
+    done(&["cluster", "rotate-ca", "--server", &url]);
 
     cluster.machines[0].kill();
     fs::write(tls.join("node.key"), "").expect("written");
@@ -69,7 +69,7 @@ fn the_only_voter_replaces_its_damaged_keys_and_can_still_get_the_ca_key() {
         let token = cluster.token(0);
         cluster.start(at, Some(&token));
     }
-    done(&["apply", &file, "--to", &url]);
+    done(&["apply", &file, "--server", &url]);
     key_holders(&cluster, 3);
     cluster.machines[0].kill();
     fs::write(tls.join("authority.key"), "").expect("written");

@@ -279,7 +279,7 @@ impl Cluster {
 
     fn token(&self, at: usize) -> String {
         let url = &self.machines[at].url;
-        let token = done(&["tokens", "create", "--role", "voter", "--to", url]);
+        let token = done(&["tokens", "create", "--role", "voter", "--server", url]);
         token.trim().to_owned()
     }
 }
@@ -315,7 +315,7 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
     ]);
     assert!(taken.contains("the name \"b\" is already taken"), "{taken}");
     cluster.start(2, Some(&token));
-    let applied = done(&["apply", &file, "--to", &first]);
+    let applied = done(&["apply", &file, "--server", &first]);
     assert!(applied.contains("as configured"), "{applied}");
     cluster.wait_until_up();
 
@@ -329,7 +329,7 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
     let reel_text = reel.display().to_string();
     write_video(&reel_text, "854x480", 6);
     let to = cluster.machines[followers[0]].url.clone();
-    done(&["upload", "--to", &to, &reel_text]);
+    done(&["upload", "--server", &to, &reel_text]);
     let id = eventually("it renders", || {
         let page: Page<Video> = cluster.json(followers[1], "/api/v1/videos?q=reel.mp4")?;
         let video = page.items.first()?;
@@ -374,16 +374,16 @@ fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
     });
     cluster.wait_until_up();
     let to = cluster.machines[0].url.clone();
-    let applied = done(&["apply", &cluster.file(), "--to", &to]);
+    let applied = done(&["apply", &cluster.file(), "--server", &to]);
     assert!(!applied.contains("max_attempts"), "{applied}");
 
     let text = fs::read_to_string(cluster.file()).expect("there");
     let edited = cluster.path("edited.toml").display().to_string();
     let text = text.replace("[render]\n", "[render]\nkeep_location = true\n");
     fs::write(&edited, text).expect("written");
-    let output = reelmesh(&["apply", &edited, "--to", &to]);
+    let output = reelmesh(&["apply", &edited, "--server", &to]);
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    let applied = done(&["apply", &edited, "--no-wait", "--to", &to]);
+    let applied = done(&["apply", &edited, "--no-wait", "--server", &to]);
     let asks_for_restart = applied.contains("To apply render.keep_location, copy");
     assert!(
         asks_for_restart && !applied.contains("matches"),
@@ -453,7 +453,7 @@ fn an_upload_continues_on_another_node(cluster: &mut Cluster) {
     let known = done(&[
         "upload",
         "--json",
-        "--to",
+        "--server",
         &to,
         &again.display().to_string(),
     ]);

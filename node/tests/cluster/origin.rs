@@ -29,7 +29,7 @@ impl Cluster {
     }
 
     fn run(&self, at: usize, args: &[&str]) -> String {
-        done(&[args, &["--to", &self.machines[at].url]].concat())
+        done(&[args, &["--server", &self.machines[at].url]].concat())
     }
 
     fn add_video(&self, at: usize, name: &str, seconds: u32) {
@@ -96,9 +96,9 @@ fn videos_and_proxies_outlive_the_node_with_the_origin() {
     assert!(!cluster.path("b/origin").exists());
 
     let url = cluster.machines[1].url.clone();
-    let refusal = refused(&["nodes", "rm", "a", "--to", &url]);
+    let refusal = refused(&["nodes", "rm", "a", "--server", &url]);
     assert!(refusal.contains("origin move"), "{refusal}");
-    let refusal = refused(&["origin", "move", "b", "--lost", "--to", &url]);
+    let refusal = refused(&["origin", "move", "b", "--lost", "--server", &url]);
     assert!(refusal.contains("it is not lost"), "{refusal}");
 
     // While the node is down, published files come from their copies, and new ones from outboxes.
@@ -129,7 +129,7 @@ fn videos_and_proxies_outlive_the_node_with_the_origin() {
 
     // The new origin takes the second copies, so nothing is rendered again.
     let jobs = cluster.job_count(1, &first);
-    let refusal = refused(&["origin", "move", "c", "--to", &url]);
+    let refusal = refused(&["origin", "move", "c", "--server", &url]);
     assert!(refusal.contains("--lost"), "{refusal}");
     let unmounted = format!("c:{}", cluster.path("raid/origin").display());
     cluster.run(1, &["origin", "move", &unmounted, "--lost", "--no-wait"]);

@@ -65,8 +65,8 @@ fn cluster_with_pool() -> (Cluster, String) {
         let nodes = String::from_utf8(cluster.fetch(0, "/api/v1/nodes")?).ok()?;
         nodes.contains(r#""name":"a""#).then_some(())
     });
-    done(&["cluster", "finalise", "--to", &url]);
-    let token = done(&["tokens", "create", "--pool", "night", "--to", &url]);
+    done(&["cluster", "finalise", "--server", &url]);
+    let token = done(&["tokens", "create", "--pool", "night", "--server", &url]);
     (cluster, token.trim().to_owned())
 }
 
@@ -89,7 +89,7 @@ fn a_worker_renders_pauses_and_leaves_nothing_behind() {
     let mut worker = Worker::start(&cluster, &token, &[]);
     let reel = cluster.path("reel.mp4").display().to_string();
     super::write_video(&reel, "320x180", 2);
-    done(&["upload", "--to", &cluster.machines[0].url, &reel]);
+    done(&["upload", "--server", &cluster.machines[0].url, &reel]);
     eventually("the video is ready", || {
         let page: Page<Video> = cluster.json(0, "/api/v1/videos")?;
         let video = page.items.first()?;
@@ -131,7 +131,7 @@ fn a_forgotten_worker_joins_again_until_its_token_is_revoked() {
     });
     worker.signal(Signal::CONT);
     assert_ne!(ready_worker(&cluster).id, before);
-    done(&["pools", "rm", "night", "--to", &cluster.machines[0].url]);
+    done(&["pools", "rm", "night", "--server", &cluster.machines[0].url]);
     assert_eq!(worker.exit_code(), Some(5));
 }
 

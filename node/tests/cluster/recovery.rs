@@ -29,7 +29,7 @@ pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, vi
 
     let response = refused(&recover);
     assert!(response.contains("nothing was changed"), "{response}");
-    let recovered = done(&[&recover[..], &["--others-are-gone"]].concat());
+    let recovered = done(&[&recover[..], &["--confirm-nodes-lost"]].concat());
     assert!(
         recovered.contains("This node has the catalogue"),
         "{recovered}"

@@ -187,12 +187,10 @@ fn the_tasks_of_a_farm_create_one_shot_with_its_audio() {
     let timeline = cluster.path("cut.csv");
     let events = "File,In,Out\nsh010.####.png,00:00:41:19,00:00:41:21\n";
     fs::write(&timeline, events).unwrap();
-    for command in ["subclips", "clips"] {
-        let path = timeline.to_str().unwrap();
-        let table = done(&[command, "import", path, "--dry-run", "--server", url]);
-        let words: Vec<&str> = table.split_whitespace().collect();
-        assert!(words.windows(2).any(|it| it == ["1003", "1005"]), "{table}");
-    }
+    let path = timeline.to_str().unwrap();
+    let table = done(&["subclips", "import", path, "--dry-run", "--server", url]);
+    let words: Vec<&str> = table.split_whitespace().collect();
+    assert!(words.windows(2).any(|it| it == ["1003", "1005"]), "{table}");
 }
 
 #[test]

@@ -16,16 +16,16 @@ fn a_worker_deletes_its_replica_and_gets_another_when_it_is_promoted() {
         cluster.machines[1].kill();
         cluster.start(1, None);
         eventually("the node has reported its new settings", || {
-            let planned = done(&["apply", &file, "--dry-run", "--to", &first]);
+            let planned = done(&["apply", &file, "--dry-run", "--server", &first]);
             (!planned.contains("restart them")).then_some(())
         });
-        done(&["apply", &file, "--to", &first]);
+        done(&["apply", &file, "--server", &first]);
     };
 
     fs::write(&file, format!("{text}role = \"learner\"\n")).expect("written");
     done(&["cluster", "init", "--config", &file, "--node", "a"]);
     cluster.start(0, None);
-    let token = done(&["tokens", "create", "--role", "learner", "--to", &first]);
+    let token = done(&["tokens", "create", "--role", "learner", "--server", &first]);
     cluster.start(1, Some(token.trim()));
     eventually("it is ready", || cluster.fetch(1, "/readyz"));
 

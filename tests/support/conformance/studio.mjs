@@ -44,7 +44,7 @@ export class Studio {
 
   async cli(words) {
     await this.#start();
-    return run(this.node.program, ["upload", "--to", this.node.url, ...words]);
+    return run(this.node.program, ["upload", "--server", this.node.url, ...words]);
   }
 
   async python(call, paths) {

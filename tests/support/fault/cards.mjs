@@ -18,7 +18,7 @@ export const powerCutOfCard = async ({ cluster, rounds, random }) => {
     mkdirSync(folder);
     const files = Array.from({ length: FILES }, (_, number) => randomFile(folder, `${number}.bin`, 1 + number));
     const hashes = new Map(files.map((file) => [file.path, file.sha256]));
-    const words = ["upload", "--json", "--to", node.url, folder];
+    const words = ["upload", "--json", "--server", node.url, folder];
 
     const [client, acknowledged] = [start(cluster.program, words), []];
     const cutAfter = 1 + Math.floor((random() * FILES) / 2);

@@ -39,7 +39,7 @@ export async function finishUploads(node, notes, files, token) {
   const { project } = await new Reader(node.url, token && bearer(token)).json(`/api/v1/videos/${notes.quic.video}`);
   const auth = token ? ["--api-token", token, "--project", project] : [];
   // The file is in another folder than when its upload began, so detection would take it for another video.
-  const options = ["--json", "--detect", "none", "--to", node.url, ...auth];
+  const options = ["--json", "--detect", "none", "--server", node.url, ...auth];
   await run(node.program, ["upload", ...options, join(files, notes.quic.file)]);
   const hash = await originalOf(node, notes.quic.video, token);
   assert.equal(hash, notes.sha256[notes.quic.file], "the same video has the whole file");

@@ -18,7 +18,7 @@ export const levelAt = async (node) => {
 
 /** Raises the level by command, and returns the exit code and what was printed. */
 const raise = (node) =>
-  run(node.program, ["cluster", "raise", "--json", "--to", node.url]).then(
+  run(node.program, ["cluster", "finalise", "--json", "--server", node.url]).then(
     ({ stdout, stderr }) => ({ code: 0, said: stdout + stderr }),
     ({ code, stdout, stderr }) => ({ code, said: `${stdout}${stderr}` }),
   );

@@ -112,7 +112,7 @@ export class Round {
     const files = ["watched", "edited"].map((name) => join(this.cluster.folder, `${name}.mp4`));
     for (const file of files) await writeFile(file, Buffer.concat([bytes, freeBox(Buffer.from(file))]));
     const [{ url }] = this.cluster.nodes;
-    const { stdout } = await run(this.older, ["upload", "--json", "--wait", "--to", url, ...files]);
+    const { stdout } = await run(this.older, ["upload", "--json", "--wait", "--server", url, ...files]);
     const uploaded = lines(stdout).filter(({ event }) => event === "uploaded");
     return Promise.all(uploaded.map(({ video }) => this.#get(this.cluster.nodes[0], `videos/${video}`)));
   }
@@ -173,7 +173,7 @@ export class Round {
     this.backup = join(this.cluster.folder, "first.backup");
     await this.writers.quiet(async () => {
       this.notes = this.writers.notes();
-      await run(this.older, ["backup", this.backup, "--to", this.cluster.nodes[0].url]);
+      await run(this.older, ["backup", this.backup, "--server", this.cluster.nodes[0].url]);
     });
   }
 
@@ -189,7 +189,7 @@ export class Round {
     cluster.configure();
     await cluster.run("restore", this.backup, "--config", cluster.config, "--node", first.name);
     await first.start();
-    const token = await cluster.run("token", "create", "--role", "learner", "--to", first.url);
+    const token = await cluster.run("token", "create", "--role", "learner", "--server", first.url);
     await second.start({ REELMESH_JOIN_TOKEN: token });
     for (const node of cluster.nodes)
       await this.writers.check("restored from the older program's backup", node, this.notes);

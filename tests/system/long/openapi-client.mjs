@@ -19,7 +19,7 @@ const [NAME, PASSWORD] = ["ana", "long enough for ana"];
 
 const node = await TestNode.create(program, "studio");
 await node.start();
-await choosePassword(node.command(["people", "add", NAME, "--admin"]), PASSWORD);
+await choosePassword(node.command(["users", "add", NAME, "--admin"]), PASSWORD);
 const video = await makeFilm(join(node.folder, "take.mp4"), "testsrc2=s=320x180:r=25:d=1", 25);
 
 runPythonTool("openapi-python-client", [

@@ -28,7 +28,7 @@ test("the first administrator invites an editor, who works in one project until 
 }) => {
   const clip = (name) => makeVideo(`${node.folder}/${name}`, { seconds: 1 });
 
-  const firstInvitation = node.command(["people", "add", "ana@studio.example", "--admin"]);
+  const firstInvitation = node.command(["users", "add", "ana@studio.example", "--admin"]);
   await ana.goto("/");
   await expect(ana).toHaveURL(/\/sign-in$/);
   await choosePassword(ana, firstInvitation, PASSWORD);
@@ -89,7 +89,7 @@ test("the first administrator invites an editor, who works in one project until 
   });
 
   await ben.goto("about:blank");
-  node.command(["people", "disable", "ben@studio.example"]);
+  node.command(["users", "disable", "ben@studio.example"]);
   await ben.goto("/");
   await expect(ben).toHaveURL(/\/sign-in$/);
 });

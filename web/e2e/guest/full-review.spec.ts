@@ -144,8 +144,10 @@ test("guests and the team review two versions through one link", async ({
     await expectText(ana, "Ben Ito approved");
   });
 
-  expect(node.command(["export", "cut_v3.mov", "--format", "resolve-markers"])).toContain("too bright");
-  node.command(["share", "end", "Spot"]);
+  expect(node.command(["subclips", "export", "cut_v3.mov", "--format", "resolve-markers"])).toContain(
+    "too bright",
+  );
+  node.command(["links", "disable", "Spot"]);
   for (const guest of [mia, jon]) await expectText(guest, "This link has expired or been disabled.");
   expect((await fetch(`${link.url}/review`)).status).toBe(404);
 });

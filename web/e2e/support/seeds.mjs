@@ -99,7 +99,7 @@ const SEEDS = {
   team: {
     from: "library",
     async build(node) {
-      const invite = (...args) => choosePassword(node.command(["people", "add", ...args]), PASSWORD);
+      const invite = (...args) => choosePassword(node.command(["users", "add", ...args]), PASSWORD);
       const sessions = {
         ana: await invite("ana@studio.example", "--full-name", "Ana Sá", "--admin"),
         ben: await invite("ben@studio.example", "--full-name", "Ben Ito"),

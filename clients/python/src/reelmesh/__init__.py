@@ -1,5 +1,8 @@
 """The Python client for Reelmesh. Start with `Client`."""
 
+# This comes first, because the modules import it.
+__version__ = "0.5.0"
+
 from .client import Client
 from .errors import (
     ApiError,
@@ -33,8 +36,6 @@ from .models import (
     Video,
 )
 from .webhook import verify_webhook
-
-__version__ = "0.5.0"
 
 __all__ = [
     "ApiError",

@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import Any, Literal, TypeVar, Union, overload
 from urllib.parse import quote
 
-from . import grade_file, legacy, pull
+from . import grade_file, pull
 from .download import log_warnings, save
 from .errors import ApiError, Error, IncompleteError, NotFoundError, UploadError
 from .frames import Pattern, parse_frame_rate
 from .ingest import Ingest, open_shot, warn_if_unattached
-from .listing import Listing, folder_name
+from .listing import Listing
 from .models import (
     Approval,
     Comment,
@@ -37,7 +37,7 @@ from .models import (
 from .plan import Plan, PlannedShot, Planner
 from .sequence import Shot, expected_frames, frame_source
 from .transport import Json, Request, Transport, body_of, log
-from .tus import File, Progress
+from .tus import File, Progress, Source, Upload
 from .wait import until_rendered
 
 FilePath = Union[str, "os.PathLike[str]"]
@@ -52,8 +52,6 @@ ROUTES = {
     Stringout: "stringouts",
 }
 UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-# A plan takes 200,000 files, including the WAV files beside the frames.
-PLANNED_FILES = 200_000
 MOVED_AT_ONCE = 200
 
 
@@ -169,32 +167,20 @@ class Client:
             layer=layer,
         )
         project_id = self._project_id(project)
-        has_source = not merge_folders and legacy.has_source_folders(self._http)
         body = _present(
-            pattern=shot.path.name,
-            folder=folder or folder_name(shot.path.parent),
-            source=frame_source(shot.path.parent, list(shot.frames)) if has_source else None,
+            source=None if merge_folders else frame_source(shot.path.parent, list(shot.frames)),
             project=project_id,
             settings=settings,
             fields=dict(fields or {}),
             **({} if expect is None else expected_frames(expect)),
         )
 
-        listing = shot.listing()
-        exceeds_plan = len(listing.files) > PLANNED_FILES and detect is None and not into
-        if exceeds_plan or legacy.is_needed(self._http, detect, into):
-            opened = self._http.change("POST", "/sequences", body)
-            video = self._graded(opened["video"], cdl, grade_file.of_shot(shot), detect)
-            is_later_task = frames is not None and not opened["is_new"]
-            legacy.send_shot(self._http, shot, video, folder, progress, is_later_task=is_later_task)
-            shot.check(expect, set(), partial=partial)
-            return self.get_video(video)
-
-        options = _options(detect, into, fields)
-        planner = Planner(self._http, listing, {**options, "pattern": shot.path.name, "source_name": folder or None})
+        options = {**_options(detect, into, fields), "pattern": shot.path.name, "source_name": folder or None}
+        planners = [Planner(self._http, listing, options) for listing in shot.listings()]
         # Opening can be refused, and the WAV file must not have joined the shot by then.
-        planned = _only_shot(planner.preview(project_id), shot)
-        if planned.data["is_duplicate"]:
+        planned = _only_shot(planners[0].preview(project_id), shot)
+        # A plan for only some of the frames can't tell that all of them are duplicates.
+        if planned.data["is_duplicate"] and len(planners) == 1:
             video_id = self._with_fields(planned.data["video"], fields).id
             if settings or expect is not None:
                 log.warning("%s is already in the library, and keeps its settings and expected frames.", pattern)
@@ -203,12 +189,16 @@ class Client:
 
         # Set the grade first, so that the frames are rendered only once.
         video = self._graded(video_id, cdl, grade_file.of_shot(shot), detect)
-        plan = planner.prepare(video.project_id)
-        ingest = Ingest(self._http, plan)
-        for audio in plan.files:
-            ingest.send_file(audio, None)
-        ingest.send_shot(_only_shot(plan, shot), video.id, progress)
-        shot.check(expect, ingest.unfinished, partial=partial)
+        unfinished: set[File] = set()
+        for planner in planners:
+            plan = planner.prepare(video.project_id)
+            ingest = Ingest(self._http, plan)
+            for audio in plan.files:
+                ingest.send_file(audio, None)
+            ingest.send_shot(_only_shot(plan, shot), video.id, progress)
+            unfinished |= ingest.unfinished
+
+        shot.check(expect, unfinished, partial=partial)
         return self.get_video(video)
 
     def upload_folder(
@@ -625,8 +615,8 @@ class Client:
 
         file = File.of(path)
         # A plan would skip an empty file, whereas its upload fails with the node's error.
-        if not file.size or legacy.is_needed(self._http, detect, into):
-            return legacy.upload_file(self._http, path, project_id, fields, None, progress)
+        if not file.size:
+            return Upload(self._http, Source([file]), _present(filename=path.name, project=project_id)).run(progress)
 
         listing = Listing.of_files(path.parent, [file])
         plan = Planner(self._http, listing, _options(detect, into, fields)).prepare(project_id)

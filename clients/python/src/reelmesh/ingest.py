@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 
 from blake3 import blake3
 
-from . import legacy
 from .errors import ApiError, Error, UploadError
 from .listing import Listing
 from .plan import Plan, PlannedFile, PlannedShot, compact, post
@@ -83,7 +82,7 @@ class Ingest:
             "project": self._plan.project_id,
             "intake": compact(planned.intake),
         }
-        if not planned.is_off_card and (card := self._plan.card):
+        if card := self._plan.card:
             metadata.update(
                 card=card["key"], cardName=card["name"], cardFiles=str(card["files"]), cardPath=planned.path
             )
@@ -170,10 +169,9 @@ def open_shot(http: Transport, plan: Plan, shot: PlannedShot, listing: Listing) 
     if shot.data["is_duplicate"]:
         return str(shot.data["video"])
 
+    source = frame_source((listing.root / shot.data["path"]).parent, sorted(shot.frames))
     # Without a project, a new version follows its shot, which may have moved to a restricted one.
-    body: dict[str, object] = {"project": plan.named_project_id, **shot.identity()}
-    if legacy.has_source_folders(http):
-        body["source"] = frame_source((listing.root / shot.data["path"]).parent, sorted(shot.frames))
+    body = {"project": plan.named_project_id, "source": source, **shot.identity()}
     return str(http.change("POST", "/sequences", body)["video"])
 
 

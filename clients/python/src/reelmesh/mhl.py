@@ -12,6 +12,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element, SubElement
 
+from . import __version__
 from .download import replace, sync_folder
 from .errors import Error
 
@@ -75,9 +76,6 @@ def _read(path: Path) -> Element:
 
 
 def _hash_list(entries: list[Entry], known: dict[str, list[str]], ignored: Iterable[str], now: datetime) -> Element:
-    # The package imports this module before it sets its version.
-    from . import __version__
-
     root = Element("hashlist", version="2.0")
     creator = SubElement(root, "creatorinfo")
     SubElement(creator, "creationdate").text = now.isoformat()

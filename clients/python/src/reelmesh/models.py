@@ -171,9 +171,9 @@ class Proxy(Output):
     status: str
 
     @property
-    def master_codec(self) -> str | None:
-        """A codec such as `prores_hq` or `dnxhr_hqx`; `None` for the codecs of edit proxies and review files."""
-        return self.data.get("master_codec")
+    def codec(self) -> str:
+        """Such as `h264`, `prores_proxy` or `dnxhr_hqx`."""
+        return str(self.data["codec"])
 
 
 @dataclass(frozen=True)

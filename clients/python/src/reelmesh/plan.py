@@ -9,7 +9,7 @@ from typing import Any
 
 from blake3 import blake3
 
-from .errors import ApiError, UploadError
+from .errors import UploadError
 from .listing import Listing
 from .transport import Json, Request, Transport, json_of
 from .tus import File
@@ -33,7 +33,6 @@ class PlannedFile:
     video_id: str | None
     # Set if the node asked for it.
     hash: str | None
-    is_off_card: bool
 
 
 @dataclass(frozen=True)
@@ -77,8 +76,7 @@ class Plan:
 
             intake = None if item["intake"] is None else data["intakes"][item["intake"]]
             file_hash = entries[index].get("blake3")
-            off_card = item.get("is_off_card", False)
-            planned = PlannedFile(path, file, item["role"], item["action"], intake, item["video"], file_hash, off_card)
+            planned = PlannedFile(path, file, item["role"], item["action"], intake, item["video"], file_hash)
             if item["shot"] is None:
                 self.files.append(planned)
             else:
@@ -116,7 +114,7 @@ class Planner:
     def _complete(self, route: str, project_id: str | None) -> Plan:
         entries = self._json["files"]
         for _ in range(ROUNDS):
-            data = self._ask(route, project_id)
+            data = post(self._http, route, {"project": project_id, "listing": self._json, "options": self._options})
             if data["is_final"]:
                 return Plan(data, self._listing, entries, project_id)
 
@@ -128,15 +126,6 @@ class Planner:
                         # The file is then sent, which reports the error.
                         entries[index][key] = UNREADABLE
         raise UploadError("no_plan", f"The plan for {self._listing.root} kept changing. Upload it again.")
-
-    def _ask(self, route: str, project_id: str | None) -> Json:
-        try:
-            return post(self._http, route, {"project": project_id, "listing": self._json, "options": self._options})
-        except ApiError as error:
-            if error.status not in (404, 405) or error.code in ("project_not_found", "folder_not_found"):
-                raise
-            detail = "This node is too old for `upload_folder` and `into`. Upgrade it, or upload single files."
-            raise UploadError("node_too_old", detail) from error
 
 
 def post(http: Transport, route: str, body: object) -> Json:

@@ -18,6 +18,8 @@ from .tus import File, Progress, Source, Upload
 PACK_BYTES = 256 << 20
 # More ranges than this are sent as one, to stay within the size limit of a request.
 RANGES_SENT = 256
+# The most files that a plan takes, including the WAV files beside the frames.
+PLANNED_FILES = 200_000
 
 
 @dataclass(frozen=True)
@@ -63,8 +65,12 @@ class Shot:
             raise UploadError("frames_missing", f"{detail} The others are uploaded. To accept that, pass partial=True.")
         log.warning("%s", detail)
 
-    def listing(self) -> Listing:
-        return Listing.of_files(self.path.parent, [*self.frames.values(), *map(File.of, self.wav_files)])
+    def listings(self) -> list[Listing]:
+        """One listing, or several if a plan can't take all the frames."""
+        frames, audio = list(self.frames.values()), [File.of(path) for path in self.wav_files]
+        step = max(1, PLANNED_FILES - len(audio))
+        parts = [frames[start : start + step] for start in range(0, len(frames), step)]
+        return [Listing.of_files(self.path.parent, [*part, *audio]) for part in parts]
 
 
 def is_wav(path: Path) -> bool:
@@ -95,7 +101,7 @@ def send_frames(http: Transport, video_id: str, frames: Iterable[File], progress
 
 
 def expected_frames(expected: str | Iterable[int]) -> dict[str, Any]:
-    """The fields of `POST /sequences`. Older nodes accept only a plain range."""
+    """The fields of `POST /sequences`."""
     ranges = ranges_of(parse_frames(expected))
     if len(ranges) == 1:
         return {"expected": ranges[0]}

@@ -16,6 +16,7 @@ from typing import Any, Callable, TypeVar
 import requests
 from urllib3.exceptions import ConnectTimeoutError
 
+from . import __version__
 from .errors import ApiError, Error, NetworkError, NotFoundError
 from .once_only import ONCE_ONLY
 
@@ -75,6 +76,7 @@ class Transport:
         self._retry_for = retry_for
         self._ca_file = ca_file
         self._session = requests.Session()
+        self._session.headers["User-Agent"] = f"reelmesh/{__version__} python"
 
         # Unlike a plain header, this takes precedence over `~/.netrc`. Requests drops it on a redirect to another
         # host, port or scheme.
@@ -206,7 +208,23 @@ def _api_error(response: requests.Response) -> ApiError:
             detail += f" It redirects to {response.headers['Location']}, so correct the client's URL."
     if code == "token_missing" and "Authorization" not in response.request.headers:
         detail = "The node requires an API token. Set REELMESH_TOKEN, or pass `token` to `Client`."
+    if mismatch := _version_mismatch(response):
+        if code in ("route_not_found", "method_not_allowed"):
+            return ApiError(*mismatch, status)
+        if code in ("bad_query", "bad_body"):
+            detail += f" Possible cause: {mismatch[1]}"
     return (NotFoundError if status == 404 else ApiError)(code, detail, status)
+
+
+def _version_mismatch(response: requests.Response) -> tuple[str, str] | None:
+    """The code and the detail of an error, if the node is from another release. Up to 0.4.0, it sends no version."""
+    version = response.headers.get("Reelmesh-Version", "0.4.0 or earlier")
+    own, node = ([int(number) for number in re.findall(r"\d+", text)[:2]] for text in (__version__, version))
+    if own == node:
+        return None
+
+    code, age = ("node_too_old", "new") if node < own else ("client_too_old", "old")
+    return code, f"This client ({__version__}) is too {age} for the node ({version}). Use the same version for both."
 
 
 def _base_url(url: str) -> str:

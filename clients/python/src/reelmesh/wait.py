@@ -12,9 +12,10 @@ from .transport import Request, Transport, json_of, log
 
 # Below the idle timeout of common reverse proxies.
 HOLD_SECONDS = 25
-# Older nodes and nodes that are shutting down respond at once.
+# A node that is shutting down responds at once.
 POLL_SECONDS = 0.25
 UNFINISHED = ("uploading", "probing", "queued", "rendering")
+SUCCESSFUL = ("ready", "kept", "virtual")
 
 
 def until_rendered(
@@ -43,6 +44,9 @@ def until_rendered(
     if data.get("error") or data["status"] == "failed":
         error = data.get("error") or {"code": "failed", "message": "the reason is unknown"}
         raise RenderError(error["code"], f"{name} can't be rendered: {error['message']}")
+    if data["status"] not in SUCCESSFUL:
+        detail = f"{name} has the status {data['status']!r}, which this client doesn't know. Upgrade the client."
+        raise RenderError("unknown_status", detail)
     for warning in _warnings(http, route, data):
         log.warning("%s: %s", name, warning)
     if (count := (data.get("sequence") or {}).get("bad_frames")) and not partial:

@@ -1,6 +1,5 @@
 //! `reelmesh audit`: shows and verifies the audit log.
 
-use api_types::Page;
 use api_types::access::audit::AuditVerification;
 use api_types::library::trash::AuditEntry;
 
@@ -46,28 +45,15 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if let Some(name) = &args.video {
         filter.push(("video", client.video(name).await?.id.to_string()));
     }
-    let mut entries: Vec<AuditEntry> = Vec::new();
-    let mut cursor: Option<String> = None;
-    while entries.len() < args.limit {
-        let mut query = filter.clone();
-        query.push(("limit", (args.limit - entries.len()).min(200).to_string()));
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<AuditEntry> = client.fetch("/trail", &query).await?;
-        entries.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
-    }
+
+    let entries: Vec<AuditEntry> = client.list("/trail", &filter, args.limit).await?;
     for entry in &entries {
         if shared.json {
             println!("{}", crate::json!(entry));
-        } else if table::is_terminal() {
+        } else {
             // The username comes first, so that a full name can't imitate it.
             let username = entry.username.as_deref().unwrap_or("-");
             println!("{}  [{username}]  {}", table::time(entry.at), entry.text);
-        } else {
-            println!("{}  {}", table::time(entry.at), entry.text);
         }
     }
     if entries.is_empty() && !shared.json {

@@ -1,9 +1,7 @@
 //! `reelmesh projects`: manages projects and their members.
 
 use api_types::Page;
-use api_types::access::users::{
-    Me, Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
-};
+use api_types::access::users::{Me, Member, MemberLevel, NewProject, Project, ProjectChange};
 use clap::Subcommand;
 use node_base::config::Span;
 use node_base::runtime::now;
@@ -63,30 +61,18 @@ enum Projects {
         #[arg(value_name = "ROLE", value_parser = ["viewer", "reviewer", "editor", "manager", "none"])]
         level: String,
     },
-    /// Replaced by `reelmesh mv`.
-    #[command(hide = true)]
-    Move {
-        /// Name or ID of the project.
-        project: String,
-        /// Names or IDs of the videos.
-        #[arg(required = true)]
-        videos: Vec<String>,
-        /// Show what would change, without moving anything.
-        #[arg(long)]
-        dry_run: bool,
-    },
     /// Restrict a project, hiding it from administrators who are not members.
     ///
     /// The project must have a manager. It gets its own copy of each backup policy for all projects,
     /// which its managers can disable. Its files are removed from the delivery folders that don't
     /// name it.
-    #[command(alias = "seal", after_help = examples!("projects restrict Documentary"))]
+    #[command(after_help = examples!("projects restrict Documentary"))]
     Restrict {
         /// Name or ID of the project.
         project: String,
     },
     /// Remove a project's restriction, so that all administrators can see it.
-    #[command(alias = "unseal", after_help = examples!("projects unrestrict Documentary"))]
+    #[command(after_help = examples!("projects unrestrict Documentary"))]
     Unrestrict {
         /// Name or ID of the project.
         project: String,
@@ -95,7 +81,7 @@ enum Projects {
     ///
     /// This moves no files and frees no space. To move its originals to an archive, run
     /// `reelmesh originals archive --project NAME`.
-    #[command(alias = "close", after_help = examples!("projects archive Documentary"))]
+    #[command(after_help = examples!("projects archive Documentary"))]
     Archive {
         /// Name or ID of the project.
         project: String,
@@ -104,7 +90,7 @@ enum Projects {
     ///
     /// This moves no files. To bring its originals back from an archive, run
     /// `reelmesh originals restore --project NAME`.
-    #[command(alias = "open", after_help = examples!("projects unarchive Documentary"))]
+    #[command(after_help = examples!("projects unarchive Documentary"))]
     Unarchive {
         /// Name or ID of the project.
         project: String,
@@ -129,7 +115,7 @@ pub(crate) struct Settings {
     copies: Option<u32>,
     /// Scheduling weight, from 1 to 1000. Projects with queued jobs share render time in proportion
     /// to their weights. New projects have a weight of 10.
-    #[arg(long = "weight", alias = "share", value_name = "N")]
+    #[arg(long = "weight", value_name = "N")]
     share: Option<u32>,
     /// Default preset for proxies, or "none".
     #[arg(long, value_name = "NAME")]
@@ -196,11 +182,6 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             level,
         } => Box::pin(set_member(shared, &client, &project, &name, &level)).await,
         Projects::Set { project, settings } => update(shared, &client, &project, settings).await,
-        Projects::Move {
-            project,
-            videos,
-            dry_run,
-        } => move_videos(shared, &client, &project, &videos, dry_run).await,
         Projects::Restrict { project } => Box::pin(restrict(shared, &client, &project)).await,
         Projects::Unrestrict { project } => {
             let done = "Project {} is no longer restricted.";
@@ -263,16 +244,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             members(one),
         ]
     };
-    let rows = page.items.iter().map(row);
-    if table::is_terminal() {
-        let rows: Vec<_> = rows.collect();
-        table::print(["NAME", "VIDEOS", "STATE", "MEMBERS"], &rows);
-    } else {
-        let rows: Vec<_> = rows
-            .map(|[name, videos, _, members]| [name, videos, members])
-            .collect();
-        table::print_released(["NAME", "VIDEOS", "MEMBERS"], &rows);
-    }
+    let rows: Vec<_> = page.items.iter().map(row).collect();
+    table::print(["NAME", "VIDEOS", "STATE", "MEMBERS"], &rows);
     Ok(())
 }
 
@@ -444,75 +417,6 @@ fn site_list(names: Vec<String>) -> Option<Vec<String>> {
         [name] if name == "none" => Some(Vec::new()),
         _ => Some(names),
     }
-}
-
-#[expect(clippy::print_stderr, reason = "a warning beside the output")]
-async fn move_videos(
-    shared: &Shared,
-    client: &Client,
-    project: &str,
-    names: &[String],
-    is_dry_run: bool,
-) -> Result<(), Error> {
-    let project = find_project(client, project).await?;
-    let mut moved = Moved {
-        videos: Vec::new(),
-        into: None,
-    };
-    let mut has_sequence = false;
-    for name in names {
-        let video = client.video_named(name).await?;
-        has_sequence |= video.sequence.is_some() && video.project != project.id;
-        moved.videos.push(video.id);
-    }
-    let path = format!("/projects/{}/videos", project.id);
-    let preview = match client
-        .post_json::<MovePreview>(&format!("{path}/preview"), &moved)
-        .await
-    {
-        // Older nodes have no preview.
-        Err(error) if error.kind() == Kind::NotFound && !is_dry_run => None,
-        preview => Some(preview?),
-    };
-    if let Some(preview) = preview.as_ref().filter(|_| !shared.json) {
-        if has_sequence {
-            crate::library::sequence::warn_of_move();
-        }
-        for bin in &preview.bins {
-            eprintln!("Moving removes videos from the bin {:?}.", bin.name);
-        }
-        for link in &preview.links {
-            eprintln!(
-                "Moving removes videos from the review link {:?}.",
-                link.name
-            );
-        }
-        for stringout in &preview.stringouts {
-            eprintln!("Moving leaves gaps in the string-out {:?}.", stringout.name);
-        }
-        if let Some(until) = preview.locked_until {
-            eprintln!(
-                "The videos stay locked against deletion until {}.",
-                table::time(until)
-            );
-        }
-    }
-    let count = preview
-        .as_ref()
-        .map_or(names.len(), |preview| preview.videos.len());
-    let videos = table::count(count as u64, "video");
-    if is_dry_run {
-        print(shared, &preview, || {
-            format!("Would move {videos} to {}.", project.name)
-        });
-        return Ok(());
-    }
-    client.change(Method::POST, &path, &moved).await?;
-    let done = serde_json::json!({ "moved": count, "preview": preview });
-    print(shared, &done, || {
-        format!("Moved {videos} to {}.", project.name)
-    });
-    Ok(())
 }
 
 async fn restrict(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {

@@ -35,15 +35,8 @@ pub(crate) struct Args {
 #[derive(Debug, Subcommand)]
 enum TokenAction {
     /// List API tokens with their storage usage, pool tokens and unused join tokens.
-    ///
-    /// Piped output and `--json` have only API tokens, unless you use `reelmesh tokens ls --all`.
-    #[command(after_help = examples!("tokens ls", "tokens ls --all --json"))]
-    Ls {
-        /// Also list pool tokens and join tokens in piped output and with `--json`, which otherwise
-        /// have only API tokens.
-        #[arg(long)]
-        all: bool,
-    },
+    #[command(after_help = examples!("tokens ls", "tokens ls --json"))]
+    Ls,
     /// Create a join token for one new node with `--role`, a pool token with `--pool`, or an API
     /// token with `--api`.
     ///
@@ -74,18 +67,13 @@ enum TokenAction {
     },
     /// Rotate an API token's secret and print the new one. Its quota, uploads, links and
     /// webhooks are unaffected.
-    #[command(alias = "renew", after_help = examples!("tokens rotate ingest --grace-period 1h"))]
+    #[command(after_help = examples!("tokens rotate ingest --grace-period 1h"))]
     Rotate {
         /// API token name.
         name: String,
         /// How long the previous secret stays valid.
-        #[arg(
-            long = "grace-period",
-            alias = "previous",
-            default_value = "1d",
-            value_name = "DURATION"
-        )]
-        previous: Span,
+        #[arg(long, default_value = "1d", value_name = "DURATION")]
+        grace_period: Span,
     },
     /// Revoke a token.
     ///
@@ -106,7 +94,6 @@ pub(crate) struct CreateArgs {
     /// default and for at most 7 days. A pool token doesn't expire by default.
     #[arg(
         long = "valid-for",
-        alias = "valid",
         conflicts_with = "expires",
         value_name = "DURATION"
     )]
@@ -142,7 +129,7 @@ pub(crate) struct AccessArgs {
     projects: Vec<String>,
     /// The API token's role in these projects, or in all of them: viewer, reviewer, editor or
     /// manager [default: editor].
-    #[arg(long = "project-role", alias = "level", value_name = "ROLE")]
+    #[arg(long = "project-role", value_name = "ROLE")]
     level: Option<AccessLevel>,
     /// Time until the token expires, such as 30d.
     #[arg(long, value_name = "DURATION")]
@@ -185,18 +172,16 @@ impl std::str::FromStr for Quota {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    match args.action.unwrap_or(TokenAction::Ls { all: false }) {
+    match args.action.unwrap_or(TokenAction::Ls) {
         TokenAction::Create(args) if args.api => create_api(shared, &client, args).await,
         TokenAction::Create(mut args) => match args.pool.take() {
             Some(pool) => create_for_pool(shared, &client, &pool, args).await,
             None => create(shared, &client, args).await,
         },
-        TokenAction::Ls { all } => {
+        TokenAction::Ls => {
             list(shared, &client).await?;
-            if all || (table::is_terminal() && !shared.json) {
-                let pools = pools::all(&client).await?;
-                list_others(shared, &pools, &join_tokens(&client).await?);
-            }
+            let pools = pools::all(&client).await?;
+            list_others(shared, &pools, &join_tokens(&client).await?);
             Ok(())
         }
         TokenAction::Quota { name, quota } => {
@@ -212,7 +197,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             max_workers,
             access,
         } => limit(shared, &client, &token, max_workers, access).await,
-        TokenAction::Rotate { name, previous } => rotate(shared, &client, &name, previous).await,
+        TokenAction::Rotate { name, grace_period } => {
+            rotate(shared, &client, &name, grace_period).await
+        }
         TokenAction::Rm(token) => revoke(shared, &client, &token).await,
     }
 }
@@ -222,7 +209,6 @@ fn path(name: &str) -> String {
     format!("/api-tokens/{name}")
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     if !args.access.projects.is_empty() || args.access.level.is_some() {
         return Err(
@@ -241,12 +227,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         valid_for_s: valid.map_or(JOIN_TOKEN_VALID_S, |span| span.as_millis() / 1000),
     };
     let made: JoinToken = client.post_json("/tokens", &request).await?;
-    if shared.json {
-        println!("{}", crate::json!(made));
-    } else {
-        // Print the token alone on its line for scripts.
-        println!("{}", made.token);
-    }
+    print(shared, &made, || made.token.clone());
     Ok(())
 }
 
@@ -350,7 +331,6 @@ async fn revoke(shared: &Shared, client: &Client, token: &TokenName) -> Result<(
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     let request = CreateApiToken {
         name: args.name.unwrap_or_default(),
@@ -358,26 +338,17 @@ async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Resul
         access: args.access.find(client).await?,
     };
     let made: NewApiToken = client.post_json("/api-tokens", &request).await?;
-    if shared.json {
-        println!("{}", crate::json!(made));
-    } else {
-        println!("{}", made.token);
-    }
+    print(shared, &made, || made.token.clone());
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn rotate(shared: &Shared, client: &Client, name: &str, previous: Span) -> Result<(), Error> {
     let request = ReplaceSecret {
         previous_valid_for_s: previous.as_millis() / 1000,
     };
     let path = format!("{}/secret", path(name));
     let made: NewApiToken = client.post_json(&path, &request).await?;
-    if shared.json {
-        println!("{}", crate::json!(made));
-    } else {
-        println!("{}", made.token);
-    }
+    print(shared, &made, || made.token.clone());
     Ok(())
 }
 
@@ -386,7 +357,9 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<ApiToken> = client.fetch("/api-tokens", &[]).await?;
     if shared.json {
         for token in page.items {
-            println!("{}", crate::json!(token));
+            let mut line = crate::json!(token);
+            line["kind"] = "api".into();
+            println!("{line}");
         }
         return Ok(());
     }
@@ -407,18 +380,18 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
                 (None, Some(role)) if role != AccessLevel::Manager => {
                     format!("{} in all projects", role.as_str())
                 }
-                (None, _) => table::term("all projects", "everything").to_owned(),
+                (None, _) => "all projects".to_owned(),
             };
             let until = valid_until.map_or_else(|| "never".to_owned(), table::time);
             let used = table::bytes(token.used_bytes);
             [token.name, used, quota, projects, until]
         })
         .collect();
-    table::print_released(["NAME", "USED", "QUOTA", "ACCESS", "EXPIRES"], &rows);
+    table::print(["NAME", "USED", "QUOTA", "ACCESS", "EXPIRES"], &rows);
     Ok(())
 }
 
-/// Lists pool tokens and join tokens. Their JSON has a `kind`, which API tokens lack.
+/// Lists pool tokens and join tokens.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken]) {
     let of_pools = pools.iter();

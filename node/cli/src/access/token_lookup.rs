@@ -51,12 +51,10 @@ impl TokenName {
     }
 }
 
-/// Lists the unused join tokens. Older nodes refuse the request.
+/// Lists the unused join tokens.
 pub(super) async fn join_tokens(client: &Client) -> Result<Vec<UnusedJoinToken>, Error> {
-    match client.fetch::<Page<UnusedJoinToken>>("/tokens", &[]).await {
-        Err(error) if error.kind() == Kind::Refused => Ok(Vec::new()),
-        page => Ok(page?.items),
-    }
+    let page: Page<UnusedJoinToken> = client.fetch("/tokens", &[]).await?;
+    Ok(page.items)
 }
 
 fn choose(
@@ -81,7 +79,7 @@ fn choose(
     if found.len() > 1 {
         let message = format!("{name:?} matches more than one token or pool");
         return Err(Error::new(Kind::Usage, message).hint(
-            "add --api for the API token, or use the pool token's ID from `reelmesh tokens ls --all`",
+            "add --api for the API token, or use the pool token's ID from `reelmesh tokens ls`",
         ));
     }
     Ok(found.pop().unwrap_or(Target::ApiToken))

@@ -49,7 +49,7 @@ enum Action {
         admin: bool,
     },
     /// Print a new invitation or password reset link for a user.
-    #[command(alias = "link", after_help = examples!("users invite anna@example.com"))]
+    #[command(after_help = examples!("users invite anna@example.com"))]
     Invite {
         /// Username or ID.
         name: String,
@@ -192,14 +192,15 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             state(user),
         ]
     });
-    if shows_two_factor(client).await? {
+    // Only administrators learn who has a second factor.
+    if client.fetch::<Me>("/me", &[]).await?.is_admin {
         let rows: Vec<[String; 4]> = rows.collect();
         table::print(["NAME", "FULL NAME", "TWO-FACTOR", "STATE"], &rows);
     } else {
         let rows: Vec<[String; 3]> = rows
             .map(|[name, full_name, _, state]| [name, full_name, state])
             .collect();
-        table::print_released(["NAME", "FULL NAME", "STATE"], &rows);
+        table::print(["NAME", "FULL NAME", "STATE"], &rows);
     }
     Ok(())
 }
@@ -252,16 +253,11 @@ async fn create(client: &Client, new: &NewUser) -> Result<Invitation, Error> {
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let user = find_user(client, name).await?;
     let method = if user.is_sso && user.has_password == Some(true) {
-        table::term("single sign-on, password", "single sign-on")
+        "single sign-on, password"
     } else if user.is_sso {
         "single sign-on"
     } else {
         "password"
-    };
-    let second_factor = if table::is_terminal() {
-        two_factor(&user)
-    } else {
-        String::new()
     };
     let fields = [
         ("name", user.name.clone()),
@@ -269,16 +265,11 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ("id", user.id.to_string()),
         ("state", state(&user)),
         ("sign-in", method.to_owned()),
-        ("two-factor", second_factor),
+        ("two-factor", two_factor(&user)),
         ("created", table::time(user.created_at)),
     ];
     table::details(shared, &user, &fields);
     Ok(())
-}
-
-/// Piped output keeps its released fields, and only administrators learn who has a second factor.
-async fn shows_two_factor(client: &Client) -> Result<bool, Error> {
-    Ok(table::is_terminal() && client.fetch::<Me>("/me", &[]).await?.is_admin)
 }
 
 fn two_factor(user: &User) -> String {
@@ -294,7 +285,7 @@ fn state(user: &User) -> String {
     if user.is_disabled {
         state.push("disabled");
     } else if user.is_invited {
-        state.push(table::term("invited", "has not chosen a password"));
+        state.push("invited");
     }
     if user.is_admin {
         state.push("administrator");

@@ -5,10 +5,11 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
-use api_types::NODE_REMOVED_HEADER;
 use api_types::problem::Problem;
 use api_types::upload::quic::Quic;
+use api_types::{NODE_REMOVED_HEADER, VERSION_HEADER};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use protocol::api_token::Secret;
 use reqwest::header::{self, HeaderValue};
 use reqwest::{Method, Response, StatusCode, Url, redirect};
@@ -16,7 +17,7 @@ use rustls::CertificateError;
 
 use super::super::{Error, Kind};
 use super::quic::Downloads;
-use super::{SIGN_IN_HINT, UNREACHABLE_HINT, USER_AGENT};
+use super::{SIGN_IN_HINT, UNREACHABLE_HINT, USER_AGENT, version};
 use crate::progress::print_notice;
 
 /// Largest response body to read, in bytes.
@@ -116,6 +117,8 @@ pub(super) struct Endpoint {
     /// Whether the user has named this node, so that downloads come from no other.
     pub(super) is_chosen: bool,
     downloads: tokio::sync::Mutex<Transport>,
+    /// The version in its last response.
+    version: Mutex<Option<String>>,
 }
 
 /// How downloads reach this machine.
@@ -188,6 +191,7 @@ impl Endpoint {
             if_removed: IfRemoved::Use,
             is_chosen: true,
             downloads: downloads.into(),
+            version: Mutex::default(),
         })
     }
 
@@ -263,6 +267,9 @@ impl Endpoint {
 
         let response = self.http.execute(sent).await;
         let response = response.map_err(|error| self.unreachable(&error))?;
+        let version = response.headers().get(VERSION_HEADER);
+        *self.version.lock() = version.and_then(|it| Some(it.to_str().ok()?.to_owned()));
+
         let status = response.status();
         let has_changed = status.is_success() && request.method != Method::GET;
         if response.headers().contains_key(NODE_REMOVED_HEADER) && !has_changed {
@@ -355,6 +362,11 @@ impl Endpoint {
         Ok(())
     }
 
+    /// The error for a request or a response that is unknown, if the node is from another release.
+    pub(super) fn version_mismatch(&self) -> Option<Error> {
+        version::mismatch(&self.shown, self.version.lock().as_deref())
+    }
+
     /// Converts an error response into a [`Failure`].
     async fn failure(&self, status: StatusCode, response: Response) -> Failure {
         let kind = match status {
@@ -379,13 +391,16 @@ impl Endpoint {
             }
             None => Error::new(kind, format!("{} responded with {status}", self.shown)),
             Some(problem) => {
-                let error = match problem.code.as_str() {
-                    "token_missing" => {
+                let error = match (problem.code.as_str(), self.version_mismatch()) {
+                    ("route_not_found" | "method_not_allowed", Some(mismatch)) => mismatch,
+                    ("bad_query" | "bad_body", Some(mismatch)) => Error::new(kind, problem.detail)
+                        .hint(format!("this can mean that {mismatch}")),
+                    ("token_missing", _) => {
                         let message = format!("{} requires sign-in or an API token", self.shown);
                         Error::new(kind, message).hint(SIGN_IN_HINT)
                     }
-                    "token_unknown" => Error::new(kind, problem.detail).hint(SIGN_IN_HINT),
-                    "original_archived" => Error::new(kind, problem.detail).hint(RESTORE_HINT),
+                    ("token_unknown", _) => Error::new(kind, problem.detail).hint(SIGN_IN_HINT),
+                    ("original_archived", _) => Error::new(kind, problem.detail).hint(RESTORE_HINT),
                     _ => Error::new(kind, problem.detail),
                 };
                 error.coded(problem.code).explained_at(&self.shown)

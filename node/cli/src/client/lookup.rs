@@ -5,16 +5,12 @@ use api_types::access::users::Project;
 use api_types::library::trash::TrashedVideo;
 use api_types::library::video::Video;
 use protocol::id::VideoId;
-use protocol::name;
 
 use super::Client;
 use super::matching::{self, Accept, CANDIDATES_MAX, Named, Rank};
 use crate::progress::print_notice;
 use crate::table::printable;
 use crate::{Error, Kind};
-
-/// Longest search text that older nodes accept, in characters.
-const SEARCHED_CHARS: usize = 200;
 
 /// Largest library to scan for part of an id, for which the API cannot search.
 const SCANNED_MAX: u64 = 20_000;
@@ -65,11 +61,11 @@ impl Client {
         }
     }
 
-    /// The videos in the trash; none if the node has no trash or the user can't see it.
+    /// The videos in the trash; none if the user can't see it.
     pub(crate) async fn trashed(&self) -> Result<Vec<TrashedVideo>, Error> {
         match self.fetch::<Page<TrashedVideo>>("/trash", &[]).await {
             Ok(page) => Ok(page.items),
-            Err(error) if matches!(error.kind(), Kind::NotFound | Kind::Refused) => Ok(Vec::new()),
+            Err(error) if error.kind() == Kind::Refused => Ok(Vec::new()),
             Err(error) => Err(error),
         }
     }
@@ -174,7 +170,7 @@ impl Client {
     /// Fetches a page of the videos that contain `text`, or of all videos if it is empty.
     async fn search(&self, text: &str, cursor: Option<String>) -> Result<Page<Video>, Error> {
         let mut query = vec![("limit", "200".to_owned())];
-        query.extend((!text.is_empty()).then(|| ("q", searched(text))));
+        query.extend((!text.is_empty()).then(|| ("q", text.to_owned())));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
         self.fetch("/videos", &query).await
     }
@@ -202,27 +198,4 @@ fn suggest(error: Error, suggestions: &[&str]) -> Error {
         .map(|name| format!("{name:?}"))
         .collect();
     error.hint(format!("did you mean {}?", quoted.join(" or ")))
-}
-
-/// Returns the search text for the video called `name`, truncated if it is too long for older
-/// nodes.
-fn searched(name: &str) -> String {
-    if name.chars().count() <= SEARCHED_CHARS {
-        return name.to_owned();
-    }
-    // Normalise to NFC first, as the node does, so that no letter is cut off from its accent.
-    name::composed(name).chars().take(SEARCHED_CHARS).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_name_is_searched_by_its_beginning() {
-        assert_eq!(searched("e\u{301}.mov"), "e\u{301}.mov");
-        let long = "e\u{301}".repeat(150);
-        assert_eq!(searched(&long), "\u{e9}".repeat(150));
-        assert_eq!(searched(&"a".repeat(255)), "a".repeat(200));
-    }
 }

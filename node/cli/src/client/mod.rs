@@ -6,12 +6,14 @@ mod lookup;
 pub(crate) mod matching;
 mod named;
 mod once_only;
+mod pages;
 pub(crate) mod places;
 mod quic;
 mod resume;
 pub(crate) mod transfer;
 mod tus;
 pub(crate) mod unknown;
+mod version;
 
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -21,6 +23,7 @@ use api_types::review::SkippedVideos;
 use api_types::storage::deletions::KeptCopies;
 use percent_encoding::percent_decode_str;
 use protocol::api_token::Secret;
+use protocol::cluster::readiness::Readiness;
 use protocol::id::VideoId;
 use reqwest::{Method, Response, StatusCode, header};
 use serde::Serialize;
@@ -155,12 +158,8 @@ impl Client {
     /// The address of the web UI for links that users open. It differs from [`Self::shown`] if
     /// that is a loopback address and the node knows a better one.
     pub(crate) async fn page_url(&self) -> String {
-        #[derive(serde::Deserialize)]
-        struct Readiness {
-            page_url: String,
-        }
-        match Box::pin(self.readiness::<Readiness>()).await {
-            Some(node) => table::printable(&node.page_url),
+        match self.readiness().await.and_then(|node| node.page_url) {
+            Some(url) => table::printable(&url),
             None => self.shown().to_owned(),
         }
     }
@@ -171,8 +170,8 @@ impl Client {
     }
 
     /// The body of `/readyz`, whatever its status; `None` if no node answers.
-    pub async fn readiness<T: DeserializeOwned>(&self) -> Option<T> {
-        let body = self.node().readiness(self.token).await?;
+    pub async fn readiness(&self) -> Option<Readiness> {
+        let body = Box::pin(self.node().readiness(self.token)).await?;
         unknown::parse(&body).ok()
     }
 
@@ -330,7 +329,7 @@ impl Client {
     }
 
     /// Like [`Self::delete`], for a request that can delete originals permanently. Returns the
-    /// copies that are kept; older nodes report none.
+    /// copies that are kept.
     pub(crate) async fn delete_files(&self, path: &str) -> Result<KeptCopies, Error> {
         let request = self.mutating_request(Method::DELETE, path, None);
         let attempt = async |node: &Endpoint| {
@@ -425,7 +424,6 @@ impl Client {
                 let hint = format!(
                     "run `reelmesh originals verify {id}` to check and repair it; if it is archived, a manager must add --include-archives"
                 );
-                // Scripts rely on the exit code that earlier releases gave for this.
                 let error = Error::new(Kind::Unreachable, message).hint(hint);
                 Err(error.coded("original_damaged".to_owned()))
             }
@@ -648,9 +646,10 @@ impl Client {
 
     fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, Error> {
         unknown::parse(body).map_err(|error| {
+            // A response that isn't JSON doesn't come from a node.
+            let mismatch = self.node().version_mismatch().filter(|_| error.is_data());
             let message = format!("unexpected response from {}: {error}", self.shown());
-            Error::new(Kind::Failed, message)
-                .hint("check that the CLI and the node are the same version")
+            mismatch.unwrap_or_else(|| Error::new(Kind::Failed, message))
         })
     }
 }
@@ -917,6 +916,33 @@ mod tests {
         missing.unwrap();
         let error = ask("403 Forbidden", &with("forbidden")).await.unwrap_err();
         assert_eq!(error.kind(), Kind::Refused);
+    }
+
+    #[tokio::test]
+    async fn a_node_of_another_release_is_named_as_the_cause() {
+        let message = async |status: &str, version: Option<&str>, body: &str| {
+            let header = version.map(|version| format!("reelmesh-version: {version}\r\n"));
+            let header = header.unwrap_or_default();
+            let answer = format!("HTTP/1.1 {status}\r\n{header}connection: close\r\n\r\n{body}");
+            let node = Node::new(answer.leak()).await;
+            let fetched = client(&[&node]).fetch::<Vec<u32>>("/videos", &[]).await;
+            fetched.unwrap_err().to_string()
+        };
+        let no_route =
+            r#"{"type":"","title":"","status":404,"detail":"No route.","code":"route_not_found"}"#;
+        let (own, later) = (Some(env!("CARGO_PKG_VERSION")), Some("10.0.0"));
+
+        for (status, version, body, expected) in [
+            ("404 Not Found", None, no_route, "is too new for the node"),
+            ("404 Not Found", later, no_route, "is too old for the node"),
+            ("404 Not Found", own, no_route, "No route."),
+            ("200 OK", later, "{}", "is too old for the node"),
+            ("200 OK", own, "{}", "unexpected response"),
+            ("200 OK", None, "<html>", "unexpected response"),
+        ] {
+            let message = message(status, version, body).await;
+            assert!(message.contains(expected), "{message}");
+        }
     }
 
     #[tokio::test]

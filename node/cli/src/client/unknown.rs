@@ -2,22 +2,23 @@
 //!
 //! The types are shared with the node, which must stay strict, so the JSON is repaired instead: an
 //! unknown field is dropped, and an unknown value is replaced with a known one, its *substitute*.
-//! The CLI warns about each substitute, prints the node's value in JSON, and never sends a
-//! substitute back.
+//! The CLI warns about each substitute, prints the node's value for a status and in JSON, and
+//! never sends a substitute back.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::progress::print_notice;
-use crate::{Error, Kind};
+use crate::{Error, Kind, table};
 
 /// Preferred substitutes, so that an unknown state never counts as finished, safe or approved. An
 /// enum without any of them gets its first value.
-const CAUTIOUS: [&str; 9] = [
+const CAUTIOUS: [&str; 10] = [
     "rendering",
     "waiting",
     "at_risk",
@@ -26,6 +27,7 @@ const CAUTIOUS: [&str; 9] = [
     "failed",
     "needs_changes",
     "away",
+    "pending",
     "internal",
 ];
 
@@ -170,6 +172,16 @@ fn record(owner: &str, pointer: &str, received: &str, substitute: &str) {
     });
 }
 
+/// The value that the node sent for `field` of the object with this ID or name, if this version
+/// doesn't know it.
+pub(crate) fn value(id: impl Serialize, field: &str) -> Option<String> {
+    let owner = serde_json::to_string(&id).ok()?;
+    SUBSTITUTIONS.with_borrow(|all| {
+        let substitution = all.by_owner.get(&owner)?.get(&format!("/{field}"))?;
+        Some(table::printable(&substitution.received))
+    })
+}
+
 /// Replaces the substitutes in `value` with the values that the node sent.
 pub(crate) fn restored(mut value: Value) -> Value {
     SUBSTITUTIONS.with_borrow(|all| {
@@ -231,7 +243,7 @@ mod tests {
     use protocol::sequence::colour::View;
     use serde::{Deserialize, Serialize};
 
-    use super::{check_request, parse};
+    use super::{check_request, parse, value};
 
     #[derive(Debug, Serialize, Deserialize)]
     struct Item {
@@ -259,6 +271,8 @@ mod tests {
         assert_eq!(page.items[0].status, VideoStatus::Rendering);
         assert_eq!(page.items[0].filename, "archived");
         assert_eq!(json!(page.items), items);
+        assert_eq!(value(1, "status").as_deref(), Some("archived"));
+        assert_eq!(value(2, "status"), None);
 
         assert!(check_request(br#"{"view":{"kind":"srgb"}}"#).is_err());
         assert!(check_request(br#"{"view":{"kind":"aces2"}}"#).is_ok());

@@ -6,15 +6,11 @@ use api_types::Page;
 use api_types::cluster::node::Node;
 use api_types::cluster::pool::Pool;
 use api_types::cluster::site::Connection;
-use api_types::library::trash::TrashedVideo;
 use protocol::cluster::alert::Alert;
-use protocol::legacy::readiness::Problem;
 use protocol::safety::SafetySummary;
 use protocol::time::Timestamp;
-use serde::de::DeserializeOwned;
 
 use super::pools;
-use super::status::Readiness;
 use crate::client::Client;
 use crate::{Error, Kind, table};
 
@@ -60,18 +56,6 @@ impl Finding {
     }
 }
 
-/// Whether a reason in `/readyz` says that the node is no longer a member. Its view of the other
-/// nodes is then outdated.
-pub fn is_rejection(reason: &str) -> bool {
-    Problem::of(reason) == Problem::Rejected
-}
-
-/// The node's explanation, if it is no longer a member.
-pub(crate) async fn rejection(client: &Client) -> Option<String> {
-    let readiness: Readiness = Box::pin(client.readiness()).await?;
-    readiness.reasons.into_iter().find(|it| is_rejection(it))
-}
-
 /// Runs all checks. `nodes` is the list from the same `client`.
 pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error> {
     let mut alerts = server_alerts(client).await?;
@@ -82,10 +66,10 @@ pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error>
     with_alerts(client, nodes, alerts.as_deref()).await
 }
 
-/// The server's alerts; `None` if it is too old to have any, or the account is no administrator's.
+/// The server's alerts; `None` if the account is no administrator's.
 pub(super) async fn server_alerts(client: &Client) -> Result<Option<Vec<Alert>>, Error> {
     match client.fetch::<Page<Alert>>("/alerts", &[]).await {
-        Err(error) if matches!(error.kind(), Kind::NotFound | Kind::Refused) => Ok(None),
+        Err(error) if error.kind() == Kind::Refused => Ok(None),
         page => page.map(|page| Some(page.items)),
     }
 }
@@ -97,22 +81,23 @@ pub(super) async fn with_alerts(
     alerts: Option<&[Alert]>,
 ) -> Result<Vec<Finding>, Error> {
     let mut findings = unreachable_sites(nodes);
-    let summary: Option<SafetySummary> = optional(client, "/originals").await?;
+    let summary: SafetySummary = client.fetch("/originals", &[]).await?;
     let mut held = 0;
     if let Some(alerts) = alerts {
         findings.extend(alerts.iter().filter_map(|alert| of_alert(alert, nodes)));
     } else {
-        findings.extend(originals(summary.unwrap_or_default()));
+        findings.extend(originals(summary));
         findings.extend(nodes.iter().filter_map(low_disk));
-        let trash: Option<Page<TrashedVideo>> = optional(client, "/trash").await?;
-        let trash = trash.into_iter().flat_map(|page| page.items);
-        held = trash.filter(|video| video.held_because.is_some()).count();
+        let trash = client.trashed().await?;
+        held = trash
+            .iter()
+            .filter(|video| video.held_because.is_some())
+            .count();
     }
-    findings.extend(summary.and_then(too_few_nodes));
+    findings.extend(too_few_nodes(summary));
     findings.extend(pool_tokens(&pools::all(client).await?));
-    let connection: Option<Connection> = optional(client, "/connection").await?;
-    let waiting = connection.map_or(0, |connection| connection.waiting_to_sync);
-    findings.extend(uploads(waiting, held as u64));
+    let connection: Connection = client.fetch("/connection", &[]).await?;
+    findings.extend(uploads(connection.waiting_to_sync, held as u64));
     findings.extend(voter_layout(nodes));
     Ok(findings)
 }
@@ -144,14 +129,6 @@ fn of_alert(alert: &Alert, nodes: &[Node]) -> Option<Finding> {
     let text = alert.summary.trim_end_matches('.').to_owned();
     let hint = alert.advice.trim_end_matches('.');
     Some(Finding::new(check, severity, text, hint))
-}
-
-/// Fetches from a route that older nodes don't have.
-async fn optional<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Option<T>, Error> {
-    match client.fetch(path, &[]).await {
-        Err(error) if error.kind() == Kind::NotFound => Ok(None),
-        found => found.map(Some),
-    }
 }
 
 /// Describes the last scheduled backup of the node that responded, as a clause. `/readyz` reports
@@ -385,8 +362,9 @@ mod tests {
         let found = unreachable_sites(&cut);
         assert_eq!((found.len(), found[0].severity), (1, Severity::Failure));
         let text = found[0].sentences();
+        let since = table::time(cut[1].seen_at.unwrap());
         assert!(
-            text.starts_with("No connection to site berlin since 2030-03-04T14:02:00.000Z; the link may be down, and that site may still be working. Check the link; don't run `reelmesh cluster recover` or `reelmesh nodes rm`"),
+            text.starts_with(&format!("No connection to site berlin since {since}; the link may be down, and that site may still be working. Check the link; don't run `reelmesh cluster recover` or `reelmesh nodes rm`")),
             "{text}"
         );
         for fine in [

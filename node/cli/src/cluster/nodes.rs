@@ -9,13 +9,12 @@ use api_types::cluster::{ClusterLevel, Drain};
 use api_types::library::original::OriginalFile;
 use clap::Subcommand;
 use node_base::runtime::now;
-use protocol::legacy::readiness::Problem;
+use protocol::cluster::readiness::Readiness;
 use protocol::safety::NodeRemoval;
 use protocol::time::Timestamp;
 use reqwest::Method;
 
 use super::pools;
-use super::status::Readiness;
 use crate::client::Client;
 use crate::library::originals;
 use crate::missing::Missing;
@@ -32,8 +31,8 @@ pub(crate) struct Args {
 enum Action {
     /// List the nodes in the cluster.
     ///
-    /// On a terminal, each worker pool is one row. Piped output and `--json` leave pools out; use
-    /// `reelmesh pools ls` there. `reelmesh pools show` lists a pool's workers.
+    /// Each worker pool is one row, and `reelmesh pools show` lists its workers. `--json` lists only
+    /// nodes; use `reelmesh pools ls --json` for pools.
     #[command(after_help = examples!("nodes ls"))]
     Ls,
     /// Show the details of a node.
@@ -233,21 +232,12 @@ fn affects_only_pools(removal: &NodeRemoval) -> bool {
     !removal.warnings.is_empty() && removal.warnings.len() == removal.affected_pools.len()
 }
 
-/// What the cluster would lose with `node`. Older nodes count only the originals with no other copy.
+/// What the cluster would lose with `node`. A pool worker has no data.
 fn removal_of(node: &Node) -> NodeRemoval {
-    if let Some(removal) = &node.removal {
-        return removal.clone();
-    }
-    let unchecked = "The node that responded runs an older version, which doesn't check the required copies, the CA key or pool tokens.";
-    NodeRemoval {
+    node.removal.clone().unwrap_or_else(|| NodeRemoval {
         is_safe: node.pool.is_some(),
-        is_pending: node.sole_originals.is_some_and(|sole| sole > 0),
-        warnings: match node.pool {
-            Some(_) => Vec::new(),
-            None => vec![unchecked.to_owned()],
-        },
         ..NodeRemoval::default()
-    }
+    })
 }
 
 /// Describes a removal. `node` is from just before it.
@@ -390,16 +380,14 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         return Ok(());
     }
     let mut rows: Vec<_> = page.items.iter().map(row).collect();
-    if table::is_terminal() {
-        rows.extend(pools::all(client).await?.iter().map(pool_row));
-    }
-    table::print_released(HEAD, &rows);
+    rows.extend(pools::all(client).await?.iter().map(pool_row));
+    table::print(HEAD, &rows);
     let mut warnings: Vec<String> = page.items.iter().flat_map(problems).collect();
     warnings.extend(page.items.iter().find_map(pending_restart));
     if !warnings.is_empty() {
         println!("\n{}", table::printable_lines(&warnings));
     }
-    if table::is_terminal() && page.items.iter().any(|node| !node.gpus.is_empty()) {
+    if page.items.iter().any(|node| !node.gpus.is_empty()) {
         println!("\nGPUs:");
         for node in &page.items {
             for gpu in &node.gpus {
@@ -408,10 +396,9 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         }
     }
     if !page.items.iter().any(|node| node.leader) {
-        let readiness: Readiness = client.readiness().await.unwrap_or_default();
-        println!("\n{}", table::printable(why_read_only(&readiness.reasons)));
+        let readiness = client.readiness().await.unwrap_or_default();
+        println!("\n{}", table::printable(why_read_only(&readiness)));
     }
-    // Older nodes do not have this route.
     let level: Result<ClusterLevel, Error> = client.fetch("/cluster/level", &[]).await;
     let sentence = level.map_or_else(|_| String::new(), |level| describe_level(&level, now()));
     if !sentence.is_empty() {
@@ -420,12 +407,10 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// Why a node sees no leader, given the `reasons` from its `/readyz`.
-fn why_read_only(reasons: &[String]) -> &str {
+/// Why a node sees no leader.
+fn why_read_only(readiness: &Readiness) -> &str {
     const NO_LEADER: &str = "This node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice.";
-    let is_known = |it: &&String| matches!(Problem::of(it), Problem::DiskFull | Problem::Rejected);
-    let known = reasons.iter().find(is_known);
-    known.map_or(NO_LEADER, String::as_str)
+    readiness.coded_reason().unwrap_or(NO_LEADER)
 }
 
 /// The manual's term for a kind of work in the API.
@@ -449,9 +434,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
             node.seen_at.map_or_else(String::new, table::time),
         ),
     ]);
-    if table::is_terminal() {
-        fields.extend(running_jobs(&node).into_iter().map(|job| ("running", job)));
-    }
+    fields.extend(running_jobs(&node).into_iter().map(|job| ("running", job)));
     fields.extend(node.gpus.iter().map(|gpu| ("gpu", describe_gpu(gpu))));
     let warnings = problems(&node).into_iter().chain(pending_restart(&node));
     fields.extend(warnings.map(|warning| ("problem", table::printable(&warning))));
@@ -542,10 +525,9 @@ fn row(node: &Node) -> [String; 11] {
         node.site.clone(),
         role,
         match &node.installed_version {
-            Some(next) if table::is_terminal() => {
+            Some(next) => {
                 format!("{} ({next} after restart)", node.version)
             }
-            Some(next) => format!("{}, then {next}", node.version),
             None => node.version.clone(),
         },
         state(node),
@@ -571,8 +553,8 @@ fn pool_row(pool: &Pool) -> [String; 11] {
 
 pub(super) fn state(node: &Node) -> String {
     let mut state = match node.state.as_str() {
-        "up" => table::term("online", "up"),
-        "away" => table::term("offline", "away"),
+        "up" => "online",
+        "away" => "offline",
         other => other,
     }
     .to_owned();
@@ -592,12 +574,7 @@ pub(super) fn state(node: &Node) -> String {
         state.push_str(", can't publish");
     }
     for bar in &node.barred {
-        let (work, until, why) = (work_name(&bar.work), table::time(bar.until), &bar.why);
-        state = if table::is_terminal() {
-            format!("{state}, low priority for {work}")
-        } else {
-            format!("{state}, low priority for {work} until {until} ({why})")
-        };
+        state = format!("{state}, low priority for {}", work_name(&bar.work));
     }
     if !node.damaged_originals.is_empty() {
         let names = node.damaged_originals.join(", ");
@@ -607,16 +584,11 @@ pub(super) fn state(node: &Node) -> String {
 }
 
 pub(super) fn slots(node: &Node) -> String {
-    let total = node.total_slots();
-    describe_slots(node.slots_busy, node.slots, total, table::is_terminal())
+    describe_slots(node.slots_busy, node.slots, node.total_slots())
 }
 
-/// Light jobs run beside the slots, so a node can have more `jobs` than slots. Piped output keeps its
-/// released form as long as the jobs fit.
-fn describe_slots(jobs: u16, cpu: u16, total: u16, is_terminal: bool) -> String {
-    if !is_terminal && jobs <= total {
-        return format!("{jobs} of {total} busy");
-    }
+/// Light jobs run beside the slots, so a node can have more `jobs` than slots.
+fn describe_slots(jobs: u16, cpu: u16, total: u16) -> String {
     let running = table::count(jobs.into(), "job");
     match total - cpu {
         0 => format!("{cpu} ({running} running)"),
@@ -659,6 +631,7 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
 
 #[cfg(test)]
 mod tests {
+    use protocol::cluster::readiness::ReasonCode;
     use serde_json::{Value, json};
 
     use super::*;
@@ -681,13 +654,16 @@ mod tests {
             let fields = json!({ "state": online, "resting": "in_use", "hold": hold });
             state(&worker(&fields))
         };
-        assert_eq!(shown("up", None), "up, paused while its machine is in use");
+        assert_eq!(
+            shown("up", None),
+            "online, paused while its machine is in use"
+        );
         assert_eq!(
             shown("up", Some("paused")),
-            "up, paused with `reelmesh pause`"
+            "online, paused with `reelmesh pause`"
         );
-        assert_eq!(shown("up", Some("shutting_down")), "up, shutting down");
-        assert_eq!(shown("away", Some("shutting_down")), "away");
+        assert_eq!(shown("up", Some("shutting_down")), "online, shutting down");
+        assert_eq!(shown("away", Some("shutting_down")), "offline");
     }
 
     #[test]
@@ -698,11 +674,13 @@ mod tests {
             "installed_version": "0.2.0",
             "restart_waits_for": "b is offline",
         }));
+        let until = table::time(node.barred[0].until);
         assert_eq!(
             problems(&node),
             [
                 "Node w can't publish: the origin is not mounted.",
-                "Node w has low priority for pieces until 2027-01-01T00:00:00.000Z: Out of memory.",
+                format!("Node w has low priority for pieces until {until}: Out of memory.")
+                    .as_str(),
             ]
         );
         assert_eq!(
@@ -728,7 +706,7 @@ mod tests {
         assert_eq!(check(Some(removal(true, false))), [true; 3]);
         assert_eq!(check(Some(removal(false, true))), [false; 3]);
         assert_eq!(check(Some(removal(false, false))), [true, false, false]);
-        assert_eq!(check(None), [true, false, false], "an older node");
+        assert_eq!(check(None), [true, false, false], "no assessment");
     }
 
     #[test]
@@ -754,22 +732,23 @@ mod tests {
 
     #[test]
     fn more_jobs_than_slots_are_not_shown_as_busy_slots() {
-        assert_eq!(describe_slots(2, 1, 3, false), "2 of 3 busy");
-        assert_eq!(
-            describe_slots(6, 1, 3, false),
-            "1 CPU + 2 GPU (6 jobs running)"
-        );
-        assert_eq!(describe_slots(1, 2, 2, true), "2 (1 job running)");
+        assert_eq!(describe_slots(6, 1, 3), "1 CPU + 2 GPU (6 jobs running)");
+        assert_eq!(describe_slots(1, 2, 2), "2 (1 job running)");
     }
 
     #[test]
     fn a_full_disk_is_not_shown_as_a_missing_leader() {
-        let full =
-            ["No changes can be made because the data disk of this node is full.".to_owned()];
-        assert_eq!(why_read_only(&full), full[0]);
-        assert!(why_read_only(&[]).contains("no leader"));
-        let removed = ["The cluster has rejected this node: it was removed.".to_owned()];
-        assert_eq!(why_read_only(&removed), removed[0]);
+        let why = |code| {
+            let readiness = Readiness {
+                reasons: vec!["The node's reason.".to_owned()],
+                code,
+                ..Readiness::default()
+            };
+            why_read_only(&readiness).to_owned()
+        };
+        assert_eq!(why(Some(ReasonCode::DiskFull)), "The node's reason.");
+        assert_eq!(why(Some(ReasonCode::Rejected)), "The node's reason.");
+        assert!(why(None).contains("no leader"));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use super::nodes;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::{Error, Kind, Shared, examples, table};
+use crate::{Error, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -124,12 +124,8 @@ pub(crate) fn path(name: &str) -> String {
     format!("/pools/{name}")
 }
 
-/// Lists all pools. A node from before pools has none.
 pub(crate) async fn all(client: &Client) -> Result<Vec<Pool>, Error> {
-    match client.fetch::<Page<Pool>>("/pools", &[]).await {
-        Err(error) if error.kind() == Kind::NotFound => Ok(Vec::new()),
-        page => Ok(page?.items),
-    }
+    Ok(client.fetch::<Page<Pool>>("/pools", &[]).await?.items)
 }
 
 pub(crate) async fn set(client: &Client, name: &str, change: &ChangePool) -> Result<Pool, Error> {

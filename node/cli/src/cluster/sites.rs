@@ -39,7 +39,6 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let Action::Ls = args.action.unwrap_or(Action::Ls);
     let page: Page<Site> = Client::new(shared)?.fetch("/sites", &[]).await?;
     table::print_list(shared, &page.items, "No sites.", HEAD, row);
-    // Scripts read the table, so it can't get another column.
     if !shared.json && page.items.len() > 1 {
         let paths: Vec<String> = page.items.iter().map(origin_path).collect();
         print_notice(&format!("Access to the origin: {}.", paths.join("; ")));
@@ -142,6 +141,7 @@ mod tests {
             unreachable_since: Some("2030-03-04T14:02:00Z".parse().unwrap()),
             ..site
         };
-        assert_eq!(row(&down)[1], "down since 2030-03-04T14:02:00.000Z");
+        let since = table::time(down.unreachable_since.unwrap());
+        assert_eq!(row(&down)[1], format!("down since {since}"));
     }
 }

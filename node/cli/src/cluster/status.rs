@@ -5,8 +5,9 @@ use api_types::access::users::Me;
 use api_types::cluster::node::Node;
 use api_types::cluster::pool::Pool;
 use api_types::estimate::Queue;
+use protocol::cluster::readiness::Readiness;
+use serde::Serialize;
 use serde::de::IgnoredAny;
-use serde::{Deserialize, Serialize};
 
 use super::findings::{self, Finding, Severity};
 use super::pools;
@@ -20,14 +21,6 @@ use crate::{Error, Kind, Shared, manual, table};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  reelmesh status\n  reelmesh status --json")]
 pub(crate) struct Args {}
-
-/// The body of `/readyz`.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Readiness {
-    pub(super) reasons: Vec<String>,
-    warnings: Vec<String>,
-}
 
 #[derive(Debug, Serialize)]
 struct Status {
@@ -44,8 +37,7 @@ struct Status {
     /// Weaknesses of the set-up that cause no problem now.
     advice: Vec<String>,
     jobs: JobCounts,
-    /// `None` from older nodes.
-    queue: Option<Queue>,
+    queue: Queue,
     videos: VideoCounts,
 }
 
@@ -70,7 +62,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         Err(error) if error.kind() == Kind::Unreachable => return Err(error),
         // Alerts need no account, and they may explain the error.
         Err(error) => {
-            let alerts = alerts(&client).await;
+            let alerts = alerts(client.readiness().await.unwrap_or_default());
             let hints = alerts.iter().map(|alert| printable(alert));
             return Err(hints.fold(error, Error::hint));
         }
@@ -79,10 +71,12 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     // Only the node that responds reports its watch folders.
     let responding = nodes.iter().find(|node| node.watches.is_some());
     let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
-    let mut all_alerts = alerts(&client).await;
+    let readiness = client.readiness().await.unwrap_or_default();
+    let is_member = readiness.rejection().is_none();
+    let mut all_alerts = alerts(readiness);
     let pools = pools::all(&client).await?;
     let mut advice = Vec::new();
-    if !all_alerts.iter().any(|it| findings::is_rejection(it)) {
+    if is_member {
         let problems: Vec<_>;
         let of_server = findings::server_alerts(&client).await?;
         let found = findings::with_alerts(&client, &nodes, of_server.as_deref()).await?;
@@ -111,7 +105,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
             running: count(&client, "/jobs", Some(("state", "running"))).await?,
             failed: count(&client, "/jobs", Some(("state", "failed"))).await?,
         },
-        queue: Box::pin(client.fetch::<Queue>("/queue", &[])).await.ok(),
+        queue: Box::pin(client.fetch("/queue", &[])).await?,
         videos: VideoCounts {
             // Documents are never rendered, so they would count as in progress forever.
             total: count(&client, "/videos", None)
@@ -127,9 +121,8 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     Ok(())
 }
 
-async fn alerts(client: &Client) -> Vec<String> {
-    let Readiness { reasons, warnings } = client.readiness().await.unwrap_or_default();
-    [reasons, warnings].concat()
+fn alerts(readiness: Readiness) -> Vec<String> {
+    [readiness.reasons, readiness.warnings].concat()
 }
 
 /// `/readyz` reports only on the responding node, so it doesn't mention these. Workers are often
@@ -241,12 +234,7 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
             videos.failed
         ),
     ];
-    let queue = status.queue.as_ref().filter(|_| table::is_terminal());
-    lines.extend(
-        queue
-            .and_then(describe_queue)
-            .map(|text| format!("Queue    {text}")),
-    );
+    lines.extend(describe_queue(&status.queue).map(|text| format!("Queue    {text}")));
     for (index, pool) in status.pools.iter().enumerate() {
         let label = if index == 0 { "Pools" } else { "" };
         lines.push(format!("{label:<9}{}: {}", pool.name, pools::summary(pool)));
@@ -263,7 +251,7 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
             lines.push(format!("{label:<9}{text}"));
         }
     }
-    if !status.alerts.is_empty() && table::is_terminal() {
+    if !status.alerts.is_empty() {
         lines.extend(manual::alerts_url(&status.page_url).map(|url| format!("Manual   {url}")));
     }
     lines

@@ -2,6 +2,7 @@
 
 use api_types::Page;
 use api_types::editing::audio_sync::{AudioChoice, FoundBy, SyncedAudio};
+use protocol::id::VideoId;
 use reqwest::Method;
 
 use crate::client::Client;
@@ -22,7 +23,7 @@ enum Action {
         /// Name or ID of a video or audio recording [default: all].
         video: Option<String>,
         /// Only unconfirmed matches.
-        #[arg(long, alias = "doubtful")]
+        #[arg(long)]
         unconfirmed: bool,
     },
     /// Show the matches for one video or audio recording.
@@ -40,7 +41,7 @@ enum Action {
         recording: String,
         /// Start of the recording relative to the start of the video, such as `1.04s` or `-12s`
         /// [default: the detected offset].
-        #[arg(long, alias = "start", value_name = "SECONDS", allow_hyphen_values = true, value_parser = nanoseconds)]
+        #[arg(long, value_name = "SECONDS", allow_hyphen_values = true, value_parser = nanoseconds)]
         offset: Option<i64>,
     },
     /// Switch a video back to its camera audio.
@@ -59,155 +60,103 @@ enum Action {
     },
 }
 
-// The released `reelmesh sound`, which can express every `audio-sync` command.
-#[derive(Debug, Default, clap::Args)]
-pub(crate) struct SoundArgs {
-    /// Name or ID of a video or audio recording [default: all].
-    video: Option<String>,
-    /// Only unconfirmed matches.
-    #[arg(long)]
-    doubtful: bool,
-    /// Play the video with this audio recording, given by ID or file name.
-    #[arg(long = "use", value_name = "RECORDING", requires = "video")]
-    recording: Option<String>,
-    /// Start of the recording on the video's timeline, in seconds, such as `1.04` or `-12`
-    /// [default: the detected offset].
-    #[arg(long, value_name = "SECONDS", requires = "recording", allow_hyphen_values = true, value_parser = nanoseconds)]
-    start: Option<i64>,
-    /// Switch the video back to the camera audio.
-    #[arg(long, requires = "video", conflicts_with_all = ["recording", "wrong"])]
-    camera: bool,
-    /// Mark this audio recording, given by ID or file name, as not belonging to the video.
-    #[arg(
-        long = "not",
-        value_name = "RECORDING",
-        requires = "video",
-        conflicts_with = "recording"
-    )]
-    wrong: Option<String>,
-}
-
-impl From<Args> for SoundArgs {
-    fn from(args: Args) -> Self {
-        let of = |video: String| Self {
-            video: Some(video),
-            ..Self::default()
-        };
-        match args.action {
-            None => Self::default(),
-            Some(Action::Ls { video, unconfirmed }) => Self {
-                video,
-                doubtful: unconfirmed,
-                ..Self::default()
-            },
-            Some(Action::Show { video }) => of(video),
-            Some(Action::Set {
-                video,
-                recording,
-                offset,
-            }) => Self {
-                recording: Some(recording),
-                start: offset,
-                ..of(video)
-            },
-            Some(Action::Reset { video }) => Self {
-                camera: true,
-                ..of(video)
-            },
-            Some(Action::Reject { video, recording }) => Self {
-                wrong: Some(recording),
-                ..of(video)
-            },
-        }
-    }
-}
-
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let video = match &args.video {
-        Some(name) => Some(client.video(name).await?),
-        None => None,
+    let pairs = match args.action {
+        None => matches(&client, None, false).await?,
+        Some(Action::Ls { video, unconfirmed }) => {
+            let video = match video {
+                Some(name) => Some(client.video(&name).await?.id),
+                None => None,
+            };
+            matches(&client, video, unconfirmed).await?
+        }
+        Some(Action::Show { video }) => {
+            let video = client.video(&video).await?.id;
+            matches(&client, Some(video), false).await?
+        }
+        Some(Action::Set {
+            video,
+            recording,
+            offset,
+        }) => {
+            let video = client.video(&video).await?.id;
+            let path = route(video, client.video(&recording).await?.id);
+            let choice = AudioChoice {
+                start_ns: offset,
+                is_used: None,
+            };
+            vec![client.send_json(Method::PUT, &path, &choice).await?]
+        }
+        Some(Action::Reset { video }) => reset(&client, client.video(&video).await?.id).await?,
+        Some(Action::Reject { video, recording }) => {
+            let video = client.video(&video).await?.id;
+            let recording = client.video(&recording).await?.id;
+            client.delete(&route(video, recording)).await?;
+            matches(&client, Some(video), false).await?
+        }
     };
-    let mut query = Vec::new();
-    query.extend(video.as_ref().map(|video| ("video", video.id.to_string())));
-    query.extend(args.doubtful.then(|| ("doubtful", "true".to_owned())));
-    let path = async |recording: &str| {
-        let recording = client.video(recording).await?.id;
-        let video = video.as_ref().map(|video| video.id.to_string());
-        let video = video.unwrap_or_default();
-        Ok::<_, Error>(format!("/videos/{video}/synced-sound/{recording}"))
-    };
-    if let Some(recording) = &args.recording {
-        let choice = AudioChoice {
-            start_ns: args.start,
-            is_used: None,
-        };
-        let pair: SyncedAudio = client
-            .send_json(Method::PUT, &path(recording).await?, &choice)
-            .await?;
-        print(shared, &[pair], &Places::default());
-        return Ok(());
-    }
-    if let Some(recording) = &args.wrong {
-        client.delete(&path(recording).await?).await?;
-    }
-    let mut found: Page<SyncedAudio> = client.fetch("/synced-sound", &query).await?;
-    if args.camera {
-        let of_video = |pair: &&mut SyncedAudio| {
-            pair.is_used
-                && video
-                    .as_ref()
-                    .is_some_and(|video| video.id == pair.video.id)
-        };
-        let used =
-            found.items.iter_mut().find(of_video).ok_or_else(|| {
-                Error::new(Kind::NotFound, "the video already uses its camera audio")
-            })?;
-        let choice = AudioChoice {
-            start_ns: None,
-            is_used: Some(false),
-        };
-        *used = client
-            .send_json(
-                Method::PUT,
-                &path(&used.recording.id.to_string()).await?,
-                &choice,
-            )
-            .await?;
-    }
-    if found.items.is_empty() && !shared.json {
-        println!("No audio matches.");
-        return Ok(());
-    }
-    // Piped output stays as released.
-    let files = found.items.iter().flat_map(|it| [&it.video, &it.recording]);
-    let files = files.filter(|_| table::is_terminal() && !shared.json);
-    let files = files.map(|it| (it.id, it.filename.as_str())).collect();
-    let places = Box::pin(Places::fetch(&client, files)).await;
-    print(shared, &found.items, &places);
+
+    Box::pin(print(shared, &client, &pairs)).await;
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-fn print(shared: &Shared, pairs: &[SyncedAudio], places: &Places) {
-    if shared.json {
-        for pair in pairs {
-            println!("{}", crate::json!(pair));
-        }
-        return;
-    }
+fn route(video: VideoId, recording: VideoId) -> String {
+    format!("/videos/{video}/synced-sound/{recording}")
+}
+
+async fn matches(
+    client: &Client,
+    video: Option<VideoId>,
+    only_unconfirmed: bool,
+) -> Result<Vec<SyncedAudio>, Error> {
+    let mut query = Vec::new();
+    query.extend(video.map(|video| ("video", video.to_string())));
+    query.extend(only_unconfirmed.then(|| ("doubtful", "true".to_owned())));
+
+    let page: Page<SyncedAudio> = client.fetch("/synced-sound", &query).await?;
+    Ok(page.items)
+}
+
+/// Switches `video` back to its camera audio, and returns its matches.
+async fn reset(client: &Client, video: VideoId) -> Result<Vec<SyncedAudio>, Error> {
+    let mut pairs = matches(client, Some(video), false).await?;
+    let used = pairs
+        .iter_mut()
+        .find(|pair| pair.is_used && pair.video.id == video)
+        .ok_or_else(|| Error::new(Kind::NotFound, "the video already uses its camera audio"))?;
+
+    let choice = AudioChoice {
+        start_ns: None,
+        is_used: Some(false),
+    };
+    let path = route(video, used.recording.id);
+    *used = client.send_json(Method::PUT, &path, &choice).await?;
+    Ok(pairs)
+}
+
+async fn print(shared: &Shared, client: &Client, pairs: &[SyncedAudio]) {
+    let files = pairs
+        .iter()
+        .flat_map(|it| [&it.video, &it.recording])
+        .filter(|_| !shared.json);
+    let places = Places::fetch(
+        client,
+        files.map(|it| (it.id, it.filename.as_str())).collect(),
+    )
+    .await;
+
     let row = |pair: &SyncedAudio| {
         let state = match (pair.is_doubtful, pair.is_used) {
-            (true, _) => table::term("unconfirmed", "doubtful"),
-            (false, true) => table::term("in use", "used"),
-            (false, false) => table::term("not in use", "not used"),
+            (true, _) => "unconfirmed",
+            (false, true) => "in use",
+            (false, false) => "not in use",
         };
         let found_by = match pair.found_by {
             FoundBy::Timecode => "timecode",
-            FoundBy::Waveform => table::term("waveform", "listening"),
-            FoundBy::User if pair.is_by_name => "name",
-            FoundBy::User => table::term("manual", "a person"),
+            FoundBy::Waveform => "waveform",
+            FoundBy::Name => "name",
+            FoundBy::User => "manual",
         };
         [
             places.name(pair.video.id, &pair.video.filename),
@@ -217,12 +166,11 @@ fn print(shared: &Shared, pairs: &[SyncedAudio], places: &Places) {
             places.name(pair.recording.id, &pair.recording.filename),
         ]
     };
-    let rows: Vec<_> = pairs.iter().map(row).collect();
-    table::print_released(
-        ["VIDEO", "SOUND", "BEGINS AT", "FOUND BY", "RECORDING"],
-        &rows,
-    );
-    print_warnings(pairs);
+    let head = ["VIDEO", "STATE", "OFFSET", "SYNC METHOD", "RECORDING"];
+    table::print_list(shared, pairs, "No audio matches.", head, row);
+    if !shared.json {
+        print_warnings(pairs);
+    }
 }
 
 /// Explains unconfirmed matches, and names the tracks that aren't played.

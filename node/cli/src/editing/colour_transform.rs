@@ -76,7 +76,7 @@ enum Action {
     },
 }
 
-#[derive(Debug, Default, clap::Args)]
+#[derive(Debug, clap::Args)]
 struct Scope {
     /// Apply the change to this video, to all videos from its camera in the project, or to the whole
     /// project.
@@ -84,69 +84,32 @@ struct Scope {
     chosen_for: String,
 }
 
-// The released `reelmesh look`, which can express every `luts` command.
-#[derive(Debug, Default, clap::Args)]
-pub(crate) struct LookArgs {
-    /// Name or ID of a video. Without one, all colour transforms and LUTs are listed.
-    video: Option<String>,
-    /// Colour transform to apply: a log curve such as `s-log3`, the name or hash of a LUT, or
-    /// `off`.
-    #[arg(conflicts_with = "reset")]
-    #[arg(id = "look", value_name = "LOOK")]
-    colour_transform: Option<String>,
-    #[command(flatten)]
-    scope: Scope,
-    /// Reset the choice to the default.
-    #[arg(long, requires = "video")]
-    reset: bool,
-    /// Save the video's colour transform as a `.cube` LUT for an NLE.
-    #[arg(short, long, value_name = "FILE", requires = "video")]
-    output: Option<PathBuf>,
-    /// Replace an existing file.
-    #[arg(long, requires = "output")]
-    force: bool,
-}
-
-impl Args {
-    pub(crate) async fn run(self, shared: &Shared) -> Result<(), Error> {
-        let args = match self.action.unwrap_or(Action::Ls) {
-            Action::Upload { file, name } => return upload(shared, &file, name).await,
-            Action::Rename { lut, name } => return rename(shared, lut, name).await,
-            Action::Ls => LookArgs::default(),
-            Action::Show {
-                video,
-                output,
-                force,
-            } => LookArgs {
-                video: Some(video),
-                output,
-                force,
-                ..LookArgs::default()
-            },
-            Action::Set { video, lut, scope } => LookArgs {
-                video: Some(video),
-                colour_transform: Some(lut),
-                scope,
-                ..LookArgs::default()
-            },
-            Action::Reset { video, scope } => LookArgs {
-                video: Some(video),
-                scope,
-                reset: true,
-                ..LookArgs::default()
-            },
-        };
-        Box::pin(run(shared, args)).await
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match args.action.unwrap_or(Action::Ls) {
+        Action::Ls => list(shared, &client).await,
+        Action::Upload { file, name } => upload(shared, &client, &file, name).await,
+        Action::Rename { lut, name } => rename(shared, &client, lut, name).await,
+        Action::Show {
+            video,
+            output,
+            force,
+        } => Box::pin(show(shared, &client, &video, output.as_deref(), force)).await,
+        Action::Set { video, lut, scope } => set(shared, &client, &video, Some(lut), &scope).await,
+        Action::Reset { video, scope } => set(shared, &client, &video, None, &scope).await,
     }
 }
 
-async fn upload(shared: &Shared, file: &Path, name: Option<String>) -> Result<(), Error> {
+async fn upload(
+    shared: &Shared,
+    client: &Client,
+    file: &Path,
+    name: Option<String>,
+) -> Result<(), Error> {
     let bytes = read_file(file)?;
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     let query = [("name", name.unwrap_or_else(|| stem.into_owned()))];
-    let lut: Lut = Client::new(shared)?
-        .post_file("/luts", &query, bytes)
-        .await?;
+    let lut: Lut = client.post_file("/luts", &query, bytes).await?;
     print(shared, &lut, || {
         for warning in &lut.warnings {
             print_notice(&format!("Warning: {warning}"));
@@ -156,8 +119,7 @@ async fn upload(shared: &Shared, file: &Path, name: Option<String>) -> Result<()
     Ok(())
 }
 
-async fn rename(shared: &Shared, lut: String, name: String) -> Result<(), Error> {
-    let client = Client::new(shared)?;
+async fn rename(shared: &Shared, client: &Client, lut: String, name: String) -> Result<(), Error> {
     let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
     let found = resolve(&luts, &lut, Accept::Exact)?.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no LUT {lut:?}"))
@@ -171,44 +133,27 @@ async fn rename(shared: &Shared, lut: String, name: String) -> Result<(), Error>
     Ok(())
 }
 
-pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
-    let client = Client::new(shared)?;
+async fn show(
+    shared: &Shared,
+    client: &Client,
+    video: &str,
+    file: Option<&Path>,
+    force: bool,
+) -> Result<(), Error> {
     let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
-    let Some(name) = &args.video else {
-        list(shared, &luts);
-        return Ok(());
-    };
-    let video = client.video(name).await?;
-    let file = args.output.as_deref();
-    let part = file.map(|file| Part::named(file, args.force)).transpose()?;
-    let no_lut = || {
-        Error::new(Kind::NotFound, format!("{} has no LUT", video.filename))
-            .hint("choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`")
-    };
-    if part.is_some() && args.colour_transform.as_deref() == Some("off") {
-        return Err(no_lut());
-    }
-    let mut transform = video.colour_transform;
-    if args.colour_transform.is_some() || args.reset {
-        let change = ColourTransformChange {
-            colour_transform: args
-                .colour_transform
-                .map(|transform| by_name(&luts, transform))
-                .transpose()?,
-            chosen_for: match args.scope.chosen_for.as_str() {
-                "camera" => ChosenFor::Camera,
-                "project" => ChosenFor::Project,
-                _ => ChosenFor::Video,
-            },
-        };
-        let path = format!("/videos/{}/look", video.id);
-        transform = client.send_json(Method::PUT, &path, &change).await?;
-    }
-    if let Some(mut part) = part {
+    let video = client.video(video).await?;
+    let transform = video.colour_transform.as_ref();
+
+    if let Some(file) = file {
+        let mut part = Part::named(file, force)?;
         let shown = transform
-            .as_ref()
-            .filter(|transform| transform.colour_transform != "off");
-        let shown = shown.ok_or_else(no_lut)?;
+            .filter(|it| it.colour_transform != "off")
+            .ok_or_else(|| {
+                Error::new(Kind::NotFound, format!("{} has no LUT", video.filename)).hint(
+                    "choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`",
+                )
+            })?;
+
         let mut source = format!("/luts/{}", shown.colour_transform);
         if shown.source_colour.is_some_and(|colour| colour.full_range) {
             source.push_str("?full_range=true");
@@ -216,18 +161,46 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
         client.download(&source, &mut part).await?;
         part.commit()?;
     }
+
     if shared.json {
         output::report(file, crate::json!(transform));
     } else {
         output::report(
             file,
-            format!(
-                "{}: {}",
-                video.filename,
-                describe(&luts, transform.as_ref())
-            ),
+            format!("{}: {}", video.filename, describe(&luts, transform)),
         );
     }
+    Ok(())
+}
+
+/// Applies `lut`, or else the default.
+async fn set(
+    shared: &Shared,
+    client: &Client,
+    video: &str,
+    lut: Option<String>,
+    scope: &Scope,
+) -> Result<(), Error> {
+    let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
+    let video = client.video(video).await?;
+    let change = ColourTransformChange {
+        colour_transform: lut.map(|lut| by_name(&luts, lut)).transpose()?,
+        chosen_for: match scope.chosen_for.as_str() {
+            "camera" => ChosenFor::Camera,
+            "project" => ChosenFor::Project,
+            _ => ChosenFor::Video,
+        },
+    };
+
+    let path = format!("/videos/{}/look", video.id);
+    let transform: Option<ColourTransform> = client.send_json(Method::PUT, &path, &change).await?;
+    print(shared, &transform, || {
+        format!(
+            "{}: {}",
+            video.filename,
+            describe(&luts, transform.as_ref())
+        )
+    });
     Ok(())
 }
 
@@ -238,7 +211,8 @@ fn by_name(luts: &[Lut], text: String) -> Result<String, Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn list(shared: &Shared, luts: &[Lut]) {
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
     let curves = curves::ALL.iter().map(|curve| (curve.name, curve.title));
     let luts = luts
         .iter()
@@ -248,30 +222,31 @@ fn list(shared: &Shared, luts: &[Lut]) {
         for (transform, name) in all {
             println!("{}", serde_json::json!({ "look": transform, "name": name }));
         }
-        return;
+        return Ok(());
     }
     let rows: Vec<_> = all
         .iter()
         .map(|(transform, name)| [(*transform).to_owned(), (*name).to_owned()])
         .collect();
-    table::print_released(["LOOK", "NAME"], &rows);
+    table::print(["ID", "NAME"], &rows);
+    Ok(())
 }
 
 fn describe(luts: &[Lut], transform: Option<&ColourTransform>) -> String {
     // A video that only has a grade has the transform `off`, which no user has chosen.
     let transform = transform.filter(|it| it.chosen_for.is_some() || it.colour_transform != "off");
     let Some(transform) = transform else {
-        return table::term("no LUT", "no look").to_owned();
+        return "no LUT".to_owned();
     };
     let lut = luts
         .iter()
         .find(|lut| lut.blake3 == transform.colour_transform);
     let name = lut.map_or(transform.colour_transform.as_str(), |lut| lut.name.as_str());
     let by = match transform.chosen_for {
-        None => table::term("detected from the file", "named by the file"),
-        Some(ChosenFor::Video) => table::term("set for the video", "chosen for the video"),
-        Some(ChosenFor::Camera) => table::term("set for its camera", "chosen for its camera"),
-        Some(ChosenFor::Project) => table::term("set for its project", "chosen for its project"),
+        None => "detected from the file",
+        Some(ChosenFor::Video) => "set for the video",
+        Some(ChosenFor::Camera) => "set for its camera",
+        Some(ChosenFor::Project) => "set for its project",
     };
     format!("{name}, {by}")
 }

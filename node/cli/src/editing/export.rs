@@ -130,10 +130,7 @@ pub(super) async fn save(
     args: &Options,
 ) -> Result<(), Error> {
     query.push(("format", args.format.clone()));
-    // Nodes of the first release reject unknown parameters.
-    if args.media != "originals" {
-        query.push(("media", args.media.clone()));
-    }
+    query.push(("media", args.media.clone()));
     query.extend(
         args.media_folder
             .clone()

@@ -1,7 +1,4 @@
 //! Tells the user the format of a rendered file, and what it loses of the original.
-//!
-//! Piped standard output can't change after a release, so formats go to standard error, except in
-//! the tables and details on a terminal.
 
 use std::path::Path;
 
@@ -10,17 +7,9 @@ use api_types::editing::format::OutputFormat;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, table};
 
-/// The description for a table or a list of details; empty unless the output is a terminal.
+/// The description for a table or a list of details.
 pub(super) fn cell(format: Option<&OutputFormat>) -> String {
-    let format = format.filter(|_| table::is_terminal());
     format.map_or_else(String::new, |format| table::printable(&format.description))
-}
-
-/// Prints the description that [`cell`] leaves out of piped output.
-pub(super) fn print_if_piped(shared: &Shared, format: Option<&OutputFormat>) {
-    if !table::is_terminal() {
-        print(shared, format);
-    }
 }
 
 /// Prints the description on standard error, unless the output is JSON.

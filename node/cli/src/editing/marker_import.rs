@@ -62,8 +62,8 @@ fn show(shared: &Shared, args: &Args, result: &MarkerList, first: i64) {
     let row = |marker: &ListedMarker| {
         let outcome = match marker.outcome {
             MarkerOutcome::New => "new",
-            MarkerOutcome::Known => table::term("exists", "there already"),
-            MarkerOutcome::Missed => table::term("skipped", "missed"),
+            MarkerOutcome::Known => "exists",
+            MarkerOutcome::Missed => "skipped",
         };
         let frame = marker
             .in_frame
@@ -79,7 +79,7 @@ fn show(shared: &Shared, args: &Args, result: &MarkerList, first: i64) {
         ]
     };
     let rows: Vec<_> = result.markers.iter().map(row).collect();
-    table::print_released(["MARKER", "FRAME", "TEXT"], &rows);
+    table::print(["RESULT", "FRAME", "TEXT"], &rows);
     for warning in &result.warnings {
         print_notice(warning);
     }

@@ -3,14 +3,14 @@
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use api_types::editing::proxy::{Preset, PresetChange, Presets, ProxyCodec};
+use api_types::editing::proxy::{Preset, PresetChange, Presets};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use protocol::preset::overlays::{self, Logo, Mask, Position, Slate, SlateLine, SubtitleBurnIn};
 use protocol::preset::{BurnIn, EditCodec, Overlays};
 use reqwest::Method;
 
-use crate::client::Client;
+use crate::client::{Client, unknown};
 use crate::progress::confirm;
 use crate::{Error, Kind, Shared, examples, output, table};
 
@@ -112,58 +112,42 @@ pub(super) async fn run(
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let presets = fetch_all(client).await?;
-    let mut rows = Vec::new();
-    for preset in &presets.items {
-        let codec = codec_name(preset.codec, preset.master_codec.as_deref());
-        if shared.json {
-            println!("{}", crate::json!(preset));
-        } else if table::is_terminal() {
-            let source = if preset.built_in {
-                "built-in"
-            } else {
-                "custom"
-            };
-            rows.push([
-                preset.name.clone(),
-                codec.to_owned(),
-                preset.lines.to_string(),
-                preset.version.to_string(),
-                source.to_owned(),
-            ]);
+    let presets: Presets = client.fetch("/presets", &[]).await?;
+    let head = ["NAME", "CODEC", "MAX HEIGHT", "VERSION", "TYPE"];
+    table::print_list(shared, &presets.items, "No presets.", head, |preset| {
+        let source = if preset.built_in {
+            "built-in"
         } else {
-            println!(
-                "{} {codec} at most {} lines, version {}{}",
-                preset.name,
-                preset.lines,
-                preset.version,
-                if preset.built_in { ", built in" } else { "" }
-            );
-        }
-    }
-    if !rows.is_empty() {
-        table::print(["NAME", "CODEC", "MAX HEIGHT", "VERSION", "TYPE"], &rows);
-    }
+            "custom"
+        };
+        [
+            preset.name.clone(),
+            unknown::value(&preset.name, "codec")
+                .unwrap_or_else(|| preset.codec.as_str().to_owned()),
+            preset.lines.to_string(),
+            preset.version.to_string(),
+            source.to_owned(),
+        ]
+    });
     Ok(())
 }
 
 async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Error> {
-    let presets = fetch_all(client).await?;
+    let presets: Presets = client.fetch("/presets", &[]).await?;
     let start = args.from.as_ref().unwrap_or(&args.name);
     let base = presets.items.iter().find(|it| it.name == *start);
     if base.is_none() && args.from.is_some() {
         let message = format!("preset {start:?} was not found; see `reelmesh proxies presets`");
         return Err(Error::new(Kind::NotFound, message));
     }
-    let (codec, master_codec) = codec_fields(&presets.items, &args.name, base, args.codec)?;
-    let is_review = codec == ProxyCodec::H264;
+    let codec = args.codec.or(base.map(|base| base.codec));
+    let codec = codec.ok_or_else(|| usage("a new preset needs --codec or --from"))?;
+    let is_review = codec == EditCodec::H264;
     let mut overlays = base.map(|base| base.overlays.clone()).unwrap_or_default();
     args.apply(&mut overlays)?;
     let change = PresetChange {
         codec,
-        master_codec,
         lines: args.lines.or_else(|| base.map(|base| base.lines)),
         lut: base.and_then(|base| base.lut.clone()),
         burn_in: base.map_or_else(BurnIn::default, |it| it.burn_in),
@@ -181,39 +165,6 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         confirm(shared, &format!("Saved preset {name}, version {version}."));
     }
     Ok(())
-}
-
-/// The `codec` and `master_codec` to send for the preset `name`: those of `chosen`, or else those
-/// of `base`. An older node, which lists no master codec, rejects that field.
-fn codec_fields(
-    presets: &[Preset],
-    name: &str,
-    base: Option<&Preset>,
-    chosen: Option<EditCodec>,
-) -> Result<(ProxyCodec, Option<String>), Error> {
-    let (codec, master_codec) = match (chosen, base) {
-        (Some(chosen), _) => ProxyCodec::split(chosen),
-        (None, Some(base)) => (base.codec, base.master_codec.clone()),
-        (None, None) => return Err(usage("a new preset needs --codec or --from")),
-    };
-
-    let mut masters = presets.iter().filter(|it| it.master_codec.is_some());
-    if master_codec.is_none() {
-        // Without the empty string, the preset would keep its master codec.
-        return Ok((codec, masters.any(|it| it.name == name).then(String::new)));
-    }
-    if masters.next().is_none() {
-        let message = "this node's version doesn't support master codecs";
-        return Err(Error::new(Kind::Refused, message)
-            .hint("upgrade all nodes, then run `reelmesh cluster finalise`"));
-    }
-    Ok((codec, master_codec))
-}
-
-/// The name of the codec that the fields `codec` and `master_codec` stand for.
-pub(super) fn codec_name(codec: ProxyCodec, master_codec: Option<&str>) -> &str {
-    let nearest = codec.join(None).map_or("", EditCodec::as_str);
-    master_codec.unwrap_or(nearest)
 }
 
 impl SetArgs {
@@ -343,11 +294,6 @@ fn ratio(text: &str) -> Result<(u16, u16), &'static str> {
     fraction().ok_or("use a ratio such as 2.39 or 4:3")
 }
 
-async fn fetch_all(client: &Client) -> Result<Presets, Error> {
-    let query = [("all_codecs", "true".to_owned())];
-    client.fetch("/presets", &query).await
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
@@ -387,43 +333,6 @@ mod tests {
         );
         assert_eq!((second.text, second.slate), (first.text, None));
         assert_eq!(applied(&none, &["--logo-opacity", "50"]), None);
-    }
-
-    fn preset(name: &str, codec: EditCodec) -> Preset {
-        let (codec, master_codec) = ProxyCodec::split(codec);
-        let preset = serde_json::json!({
-            "name": name, "version": 1, "built_in": false, "codec": codec,
-            "master_codec": master_codec, "lines": 540, "burn_in": BurnIn::default(),
-            "look": false, "synced_sound": false,
-        });
-        serde_json::from_value(preset).unwrap()
-    }
-
-    #[test]
-    fn a_master_codec_is_sent_only_to_a_node_that_lists_one() {
-        let all = [
-            preset("small", EditCodec::ProresLt),
-            preset("full", EditCodec::ProresHq),
-        ];
-        let sent = |presets: &[Preset], name: &str, chosen: &str| {
-            let base = presets.iter().find(|it| it.name == name);
-            let fields = codec_fields(presets, name, base, codec(chosen).ok());
-            fields.unwrap().1
-        };
-
-        assert_eq!(sent(&all, "new", "dnxhr-hqx").unwrap(), "dnxhr_hqx");
-        assert_eq!(sent(&all, "full", "").unwrap(), "prores_hq");
-        assert_eq!(sent(&all, "full", "prores-lt").unwrap(), "");
-        assert_eq!(sent(&all, "small", "h264"), None);
-        assert!(codec_fields(&all[..1], "new", None, Some(EditCodec::ProresHq)).is_err());
-    }
-
-    #[test]
-    fn every_codec_is_shown_by_its_own_name() {
-        for expected in EditCodec::ALL {
-            let (nearest, master) = ProxyCodec::split(expected);
-            assert_eq!(codec_name(nearest, master.as_deref()), expected.as_str());
-        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use protocol::id::{ProxyId, VideoId};
 use super::download::Target;
 use super::subclip::print_warnings;
 use super::{format, preset, proxy_batch};
-use crate::client::Client;
+use crate::client::{Client, unknown};
 use crate::library::filter::Filter;
 use crate::output::{self, Folder, Interrupt, Part, interruptible};
 use crate::progress::{Bars, confirm};
@@ -21,22 +21,6 @@ use crate::{Error, Kind, Shared, examples, missing, table};
 const POLL: Duration = Duration::from_millis(200);
 /// Time between two requests for its estimate.
 const ESTIMATE_EVERY: Duration = Duration::from_secs(2);
-
-// The released `reelmesh proxy`, which creates a proxy if it has no subcommand.
-#[derive(Debug, clap::Args)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
-pub(crate) struct ProxyArgs {
-    #[command(subcommand)]
-    action: Option<Action>,
-    #[command(flatten)]
-    create: CreateArgs,
-}
-
-impl From<ProxyArgs> for Action {
-    fn from(args: ProxyArgs) -> Self {
-        args.action.unwrap_or(Self::Create(args.create))
-    }
-}
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
@@ -75,9 +59,6 @@ pub(crate) enum Action {
         #[command(subcommand)]
         action: Option<preset::Action>,
     },
-    /// Replaced by `reelmesh proxies show`.
-    #[command(hide = true)]
-    Report { proxy: ProxyId },
 }
 
 #[derive(Debug, clap::Args)]
@@ -124,25 +105,15 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             Ok(())
         }
         Action::Presets { action } => Box::pin(preset::run(shared, &client, action)).await,
-        Action::Report { proxy } => report(shared, &client, proxy).await,
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client, video: &str) -> Result<(), Error> {
     let video = client.video(video).await?;
     let path = format!("/videos/{}/proxies", video.id);
     let proxies: Proxies = client.fetch(&path, &[]).await?;
-    if shared.json || !table::is_terminal() {
-        for proxy in &proxies.items {
-            println!("{}", describe(shared, proxy));
-        }
-    } else if proxies.items.is_empty() {
-        println!("No proxies yet. Create one with `reelmesh proxies create VIDEO`.");
-    } else {
-        let rows: Vec<_> = proxies.items.iter().map(row).collect();
-        table::print(HEAD, &rows);
-    }
+    let empty = "No proxies yet. Create one with `reelmesh proxies create VIDEO`.";
+    table::print_list(shared, &proxies.items, empty, HEAD, row);
     Ok(())
 }
 
@@ -154,7 +125,6 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
     if proxy.status == ProxyStatus::Ready {
         report = Some(client.fetch(&format!("/proxies/{id}/report"), &[]).await?);
     }
-    format::print_if_piped(shared, proxy.format.as_ref());
     print_warnings(&proxy.filename, &warnings(&proxy));
     let mut value = crate::json!(proxy);
     value["report"] = crate::json!(report);
@@ -203,9 +173,10 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     let (proxy, file) = save(shared, client, video, &new, path, args.force).await?;
     output::report(Some(&file), describe(shared, &proxy));
     if !shared.json {
-        // Scripts read the file name from this line.
-        let verb = table::term("Downloaded to", "wrote");
-        output::report(Some(&file), format!("{verb} {}", file.display()));
+        output::report(
+            Some(&file),
+            format!("Downloaded to {}.", output::name(&file)),
+        );
     }
     Ok(())
 }
@@ -276,27 +247,11 @@ async fn save(
     }
 }
 
-async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), Error> {
-    let report: Report = client
-        .fetch(&format!("/proxies/{proxy}/report"), &[])
-        .await?;
-    if shared.json {
-        output::report(None, crate::json!(report));
-    } else {
-        print_report(&report);
-    }
-    Ok(())
-}
-
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn print_report(report: &Report) {
     println!("{} for {}", report.proxy, report.original);
     for rule in &report.rules {
-        let mark = if rule.holds {
-            "ok  "
-        } else {
-            table::term("FAIL", "NOT ")
-        };
+        let mark = if rule.holds { "ok  " } else { "FAIL" };
         println!(
             "  {mark} {:<13} {} / {}",
             rule.rule, rule.original, rule.proxy
@@ -340,10 +295,6 @@ fn warnings(proxy: &Proxy) -> Vec<String> {
     format::warnings(&proxy.warnings, proxy.format.as_ref())
 }
 
-fn codec(proxy: &Proxy) -> &str {
-    preset::codec_name(proxy.codec, proxy.master_codec.as_deref())
-}
-
 const HEAD: [&str; 7] = [
     "NAME",
     "PRESET",
@@ -359,7 +310,7 @@ fn row(proxy: &Proxy) -> [String; 7] {
     [
         proxy.filename.clone(),
         proxy.preset.clone(),
-        codec(proxy).to_owned(),
+        unknown::value(proxy.id, "codec").unwrap_or_else(|| proxy.codec.as_str().to_owned()),
         size.map_or_else(String::new, |size| size.to_string()),
         status(proxy),
         format::cell(proxy.format.as_ref()),
@@ -368,6 +319,10 @@ fn row(proxy: &Proxy) -> [String; 7] {
 }
 
 fn status(proxy: &Proxy) -> String {
+    if let Some(status) = unknown::value(proxy.id, "status") {
+        return status;
+    }
+
     match proxy.status {
         ProxyStatus::Queued => "queued".to_owned(),
         ProxyStatus::Rendering => format!("rendering {}", table::percent(proxy.progress_permille)),
@@ -389,17 +344,8 @@ pub(crate) fn line(proxy: &Proxy) -> String {
     let status = status(proxy);
     let size = proxy.resolution;
     let size = size.map_or_else(String::new, |size| format!(", {size}"));
-    if table::is_terminal() {
-        let (name, preset) = (&proxy.filename, &proxy.preset);
-        return format!("{name}: {preset}{size}, {status} ({})", proxy.id);
-    }
-    format!(
-        "{} {} ({}{size}, {status}) {}",
-        proxy.id,
-        proxy.preset,
-        codec(proxy),
-        proxy.filename
-    )
+    let (name, preset) = (&proxy.filename, &proxy.preset);
+    format!("{name}: {preset}{size}, {status} ({})", proxy.id)
 }
 
 /// The error for a proxy that has failed.
@@ -409,7 +355,7 @@ pub(super) fn failure(proxy: Proxy) -> Error {
     Error::new(Kind::Failed, message)
 }
 
-/// `None` if the request fails too, as it does on older nodes: the wait doesn't depend on it.
+/// `None` if the request fails, because the wait doesn't depend on it.
 pub(super) async fn estimate_of(client: &Client, proxy: &Proxy) -> Option<Estimate> {
     let path = format!("/videos/{}/estimates", proxy.video_id);
     let estimates = Box::pin(client.fetch::<VideoEstimates>(&path, &[])).await;

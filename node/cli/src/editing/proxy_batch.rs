@@ -174,7 +174,6 @@ async fn wait(
 }
 
 async fn summary(client: &Client, card: Option<&str>, ready: u64, proxies: &[Proxy]) -> String {
-    // Older nodes don't report a card's progress.
     if let Some(card) = card
         && let Ok(progress) = client
             .fetch::<CardProgress>(&format!("/cards/{card}/progress"), &[])

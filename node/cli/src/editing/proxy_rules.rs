@@ -1,7 +1,6 @@
 //! `reelmesh rules`: manages rules that create edit proxies automatically.
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal as _;
 
 use api_types::Page;
 use api_types::editing::proxy_rule::{NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate};
@@ -13,7 +12,7 @@ use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
 use crate::render::jobs::{PriorityArg, priority_name};
-use crate::{Error, Kind, Shared, examples, table};
+use crate::{Error, Kind, Shared, examples, prompt, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -49,7 +48,7 @@ enum Rules {
         #[arg(long, value_name = "NAME")]
         preset: Option<String>,
         /// Also apply the rule to existing videos.
-        #[arg(long = "existing", alias = "past")]
+        #[arg(long = "existing")]
         past: bool,
         /// Do not ask for confirmation before rendering proxies for existing videos.
         #[arg(long, requires = "past")]
@@ -76,13 +75,13 @@ enum Rules {
         priority: Option<PriorityArg>,
     },
     /// Enable a rule. This also applies it to videos added while it was disabled.
-    #[command(alias = "on", after_help = examples!("rules enable Dailies"))]
+    #[command(after_help = examples!("rules enable Dailies"))]
     Enable {
         /// Name or ID of the rule.
         rule: String,
     },
     /// Disable a rule.
-    #[command(alias = "off", after_help = examples!("rules disable Dailies"))]
+    #[command(after_help = examples!("rules disable Dailies"))]
     Disable {
         /// Name or ID of the rule.
         rule: String,
@@ -118,7 +117,7 @@ pub(crate) struct RuleFilter {
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
     /// Only videos recorded on this date, such as 2026-12-20.
-    #[arg(long = "recorded", alias = "shot", value_name = "DATE")]
+    #[arg(long = "recorded", value_name = "DATE")]
     shot: Option<String>,
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
@@ -233,17 +232,10 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
         length(all.duration_ms),
         table::bytes(all.size_bytes),
     );
-    let failed = |error: std::io::Error| {
-        Error::new(Kind::Usage, format!("cannot ask for confirmation: {error}"))
-    };
-    if !std::io::stdin().is_terminal() {
+    if !prompt::is_interactive() {
         return Err(Error::new(Kind::Usage, message).hint("add --yes to confirm"));
     }
-    let terminal = console::Term::stderr();
-    let question = format!("{message}. Continue? [y/N] ");
-    terminal.write_str(&question).map_err(failed)?;
-    let answer = terminal.read_line().map_err(failed)?;
-    if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes") {
+    if prompt::confirm(&format!("{message}. Continue?")) {
         return Ok(());
     }
     Err(Error::new(
@@ -308,14 +300,14 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         .collect();
     let head = [
         "NAME",
-        "VIDEOS WITH",
+        "CONDITIONS",
         "PRESET",
         "VIDEOS",
         "READY",
-        "WAITING",
+        "QUEUED",
         "STATE",
     ];
-    table::print_released(head, &rows);
+    table::print(head, &rows);
     Ok(())
 }
 
@@ -325,7 +317,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ("name", rule.name.clone()),
         ("id", rule.id.to_string()),
         ("state", state(&rule)),
-        (table::term("conditions", "filter"), which(&rule)),
+        ("conditions", which(&rule)),
         ("preset", rule.preset.clone()),
         ("priority", priority_name(rule.priority)),
         ("videos", rule.videos.to_string()),
@@ -340,9 +332,9 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
 fn state(rule: &ProxyRule) -> String {
     match (&rule.problem, rule.is_on, rule.failed) {
         (Some(problem), ..) => problem.clone(),
-        (None, false, _) => table::term("disabled", "off").to_owned(),
-        (None, true, 0) => table::term("enabled", "on").to_owned(),
-        (None, true, failed) => format!("{}, {failed} failed", table::term("enabled", "on")),
+        (None, false, _) => "disabled".to_owned(),
+        (None, true, 0) => "enabled".to_owned(),
+        (None, true, failed) => format!("enabled, {failed} failed"),
     }
 }
 
@@ -353,7 +345,7 @@ fn which(rule: &ProxyRule) -> String {
         .map(|(name, value)| format!("{name}={value}"))
         .collect();
     if filters.is_empty() {
-        table::term("all videos", "anything").to_owned()
+        "all videos".to_owned()
     } else {
         filters.join(" ")
     }
@@ -361,10 +353,9 @@ fn which(rule: &ProxyRule) -> String {
 
 fn line(rule: &ProxyRule) -> String {
     format!(
-        "{:?} (preset: {}; {}: {}; {}).",
+        "{:?} (preset: {}; conditions: {}; {}).",
         rule.name,
         rule.preset,
-        table::term("conditions", "filter"),
         which(rule),
         state(rule).trim_end_matches('.')
     )

@@ -12,7 +12,7 @@ use reqwest::Method;
 use super::download::Target;
 use super::quality::{self, QualityArgs};
 use super::{export, format, timeline_import};
-use crate::client::{Client, filename_in};
+use crate::client::{Client, filename_in, unknown};
 use crate::library::ls;
 use crate::library::trash_items::report_deleted;
 use crate::output::{self, Interrupt, Part, interruptible};
@@ -22,7 +22,6 @@ use crate::{Error, Kind, Shared, examples, position, table};
 /// Time between two polls while a subclip renders.
 const POLL: Duration = Duration::from_millis(100);
 
-const NOT_RENDERED: &str = "not rendered";
 const CHANGED: &str = "the subclip was changed while it was being rendered";
 
 #[derive(Debug, clap::Args)]
@@ -75,13 +74,13 @@ enum Action {
 }
 
 #[derive(Debug, Default, clap::Args)]
-pub(crate) struct ListArgs {
+struct ListArgs {
     /// Name or ID of the video [default: all videos].
     video: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct CreateArgs {
+struct CreateArgs {
     /// Name or ID of the video.
     video: String,
     /// In point: a source timecode (01:00:10:00), seconds from the start (1.5s), or a frame number
@@ -109,7 +108,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     match action.unwrap_or_else(|| Action::Ls(ListArgs::default())) {
         Action::Ls(args) => list(shared, args).await,
         Action::Show { subclip } => show(shared, subclip).await,
-        Action::Create(args) => Box::pin(create(shared, args, false)).await,
+        Action::Create(args) => Box::pin(create(shared, args)).await,
         Action::Download {
             subclip,
             target,
@@ -130,14 +129,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 }
 
-/// Runs `reelmesh clip`, the released form of `subclips create`.
-pub(crate) async fn run_subclip(shared: &Shared, args: CreateArgs) -> Result<(), Error> {
-    Box::pin(create(shared, args, !table::is_terminal())).await
-}
-
-/// With `is_for_script`, prints the released output: a line that starts with the id, then the HLS
-/// URL.
-async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Result<(), Error> {
+async fn create(shared: &Shared, args: CreateArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut video = client.video(&args.video).await?;
     let file = args.output.as_deref();
@@ -156,17 +148,6 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
     };
     if shared.json {
         output::report(file, crate::json!(subclip));
-    } else if is_for_script {
-        output::report(file, line(&subclip));
-        if let Some(path) = file {
-            output::report(
-                file,
-                format!("{}\nwrote {}", subclip.made_by, path.display()),
-            );
-        } else if let Some(url) = &subclip.hls_url {
-            let base = client.page_url().await;
-            output::report(file, format!("{base}{url}"));
-        }
     } else {
         let (points, frames) = (
             points(&subclip),
@@ -185,7 +166,7 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
+async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let videos = match &args.video {
         Some(name) => vec![client.video(name).await?],
@@ -202,7 +183,7 @@ pub(crate) async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
                     video.filename.clone(),
                     points(subclip),
                     subclip.duration_frames.to_string(),
-                    status(subclip, NOT_RENDERED),
+                    status(subclip),
                     subclip.id.to_string(),
                     format::cell(subclip.format.as_ref()),
                 ]);
@@ -215,10 +196,8 @@ pub(crate) async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
         }
         return Ok(());
     }
-    // When piped, the last column is empty, and so isn't printed.
-    let format = table::term("FORMAT", "");
     table::print(
-        ["NAME", "VIDEO", "RANGE", "FRAMES", "STATUS", "ID", format],
+        ["NAME", "VIDEO", "RANGE", "FRAMES", "STATUS", "ID", "FORMAT"],
         &rows,
     );
     Ok(())
@@ -237,11 +216,10 @@ async fn show(shared: &Shared, id: SubclipId) -> Result<(), Error> {
         ("mode", quality::name(&subclip)),
         ("format", format::cell(subclip.format.as_ref())),
         ("method", subclip.made_by.clone()),
-        ("status", status(&subclip, NOT_RENDERED)),
+        ("status", status(&subclip)),
         ("created", table::time(subclip.created_at)),
         ("url", url(&client, &subclip).await),
     ];
-    format::print_if_piped(shared, subclip.format.as_ref());
     print_warnings(&subclip.name, &warnings(&subclip));
     table::details(shared, &subclip, &fields);
     Ok(())
@@ -405,10 +383,13 @@ fn points(subclip: &Subclip) -> String {
     }
 }
 
-/// Formats the status. `without_file` is the term for a subclip that has not been rendered.
-fn status(subclip: &Subclip, without_file: &str) -> String {
+fn status(subclip: &Subclip) -> String {
+    if let Some(status) = unknown::value(subclip.id, "status") {
+        return status;
+    }
+
     match subclip.status {
-        SubclipStatus::Virtual => without_file.to_owned(),
+        SubclipStatus::Virtual => "not rendered".to_owned(),
         SubclipStatus::Queued => "queued".to_owned(),
         SubclipStatus::Rendering => {
             format!("rendering {}", table::percent(subclip.progress_permille))
@@ -428,14 +409,7 @@ fn status(subclip: &Subclip, without_file: &str) -> String {
 /// Formats a subclip as one line.
 pub(crate) fn line(subclip: &Subclip) -> String {
     let Subclip { id, name, .. } = subclip;
-    let mode = quality::name(subclip);
-    let (points, frames) = (points(subclip), subclip.duration_frames);
-    let status = status(subclip, table::term(NOT_RENDERED, "virtual"));
-    if table::is_terminal() {
-        format!("{name}: {points}, {status} ({id})")
-    } else {
-        format!("{id} {points} ({frames} frames, {mode}, {status}) {name}")
-    }
+    format!("{name}: {}, {} ({id})", points(subclip), status(subclip))
 }
 
 impl Client {
@@ -525,14 +499,14 @@ mod tests {
         let id = "00000000-0000-0000-0000-000000000001";
         assert_eq!(
             line(&subclip),
-            format!("{id} 01:00:00;10 to 01:00:01;10 (30 frames, instant, virtual) take 3")
+            format!("take 3: 01:00:00;10 to 01:00:01;10, not rendered ({id})")
         );
         subclip.status = SubclipStatus::Ready;
         subclip.size_bytes = Some(2048);
         subclip.in_timecode = None;
         assert_eq!(
             line(&subclip),
-            format!("{id} 10 to 40 (30 frames, instant, ready, 2.05 kB) take 3")
+            format!("take 3: 10 to 40, ready, 2.05 kB ({id})")
         );
         (subclip.in_frame_number, subclip.out_frame_number) = (Some(1011), Some(1041));
         assert_eq!(points(&subclip), "1011 to 1041");

@@ -330,7 +330,7 @@ async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String
     let ready = proxies
         .items
         .iter()
-        .filter(|proxy| proxy.status == ProxyStatus::Ready && proxy.master_codec.is_none());
+        .filter(|proxy| proxy.status == ProxyStatus::Ready && !proxy.codec.is_master());
     let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
         Error::new(
             Kind::NotFound,

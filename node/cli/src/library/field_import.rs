@@ -89,7 +89,7 @@ fn row(row: &FieldImportRow, import: &FieldImport, places: &Places) -> [String; 
             .columns
             .iter()
             .find(|it| it.field.as_ref() == Some(name));
-        let shown = table::term(column.map_or(name.as_str(), |it| it.heading.as_str()), name);
+        let shown = column.map_or(name.as_str(), |it| it.heading.as_str());
         match row.videos.iter().find_map(|it| it.replaced.get(name)) {
             Some(old) => format!("{shown}={value} (was {old})"),
             None => format!("{shown}={value}"),

@@ -7,7 +7,7 @@ use reqwest::Method;
 use super::field_import;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::table::{self, printable_lines};
+use crate::table::printable_lines;
 use crate::{Error, Kind, Shared, examples};
 
 #[derive(Debug, clap::Args)]
@@ -39,13 +39,9 @@ enum Action {
     Import(field_import::Args),
 }
 
-/// `NAME=VALUE`, or on a terminal `LABEL (NAME)=VALUE` if the field has a label.
+/// `NAME=VALUE`, or `LABEL (NAME)=VALUE` if the field has a label.
 pub(super) fn describe(video: &Video, name: &str, value: &str) -> String {
-    match video
-        .field_labels
-        .get(name)
-        .filter(|_| table::is_terminal())
-    {
+    match video.field_labels.get(name) {
         Some(label) => format!("{label} ({name})={value}"),
         None => format!("{name}={value}"),
     }

@@ -1,7 +1,6 @@
 //! Options that select videos: library filters and saved searches.
 
 use api_types::review::Facets;
-use clap::builder::PossibleValue;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -20,26 +19,14 @@ const FILTERS: &str = "Filters";
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct Filter {
     /// Only videos with this status.
-    #[arg(long, help_heading = FILTERS, value_parser = [
-        PossibleValue::new("uploading"),
-        PossibleValue::new("analysing").alias("probing"),
-        PossibleValue::new("rendering"),
-        PossibleValue::new("ready"),
-        PossibleValue::new("failed"),
-        PossibleValue::new("stored").alias("kept"),
-    ])]
+    #[arg(long, help_heading = FILTERS, value_parser = ["uploading", "analysing", "rendering", "ready", "failed", "stored"])]
     status: Option<String>,
     /// Only items of this kind.
     #[arg(long, help_heading = FILTERS, value_parser = ["video", "audio", "still", "sequence", "document"])]
     kind: Option<String>,
     /// Only videos whose original lacks a required copy (`at-risk`), is only on offline nodes
     /// (`unreachable`), or is on no node (`lost`). `unsafe` means any of these.
-    #[arg(long, help_heading = FILTERS, value_name = "STATE", value_parser = [
-        PossibleValue::new("at-risk").alias("at_risk"),
-        PossibleValue::new("unreachable"),
-        PossibleValue::new("lost"),
-        PossibleValue::new("unsafe"),
-    ])]
+    #[arg(long, help_heading = FILTERS, value_name = "STATE", value_parser = ["at-risk", "unreachable", "lost", "unsafe"])]
     original: Option<String>,
     /// Only videos whose original is in an archive and no longer on the nodes.
     #[arg(long, help_heading = FILTERS)]
@@ -79,7 +66,7 @@ pub(crate) struct Filter {
     #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     reel: Option<String>,
     /// Only videos recorded on this date, such as 2026-12-20.
-    #[arg(long = "recorded", help_heading = FILTERS, alias = "shot", value_name = "DATE")]
+    #[arg(long = "recorded", help_heading = FILTERS, value_name = "DATE")]
     shot: Option<String>,
     /// Only videos added on or after this date.
     #[arg(long, help_heading = FILTERS, value_name = "DATE", value_parser = day)]
@@ -91,17 +78,13 @@ pub(crate) struct Filter {
     #[arg(long, help_heading = FILTERS, value_name = "FPS")]
     rate: Option<String>,
     /// Only videos with this approval status. Use `pending` for videos that are awaiting approval.
-    #[arg(long = "approval", help_heading = FILTERS, alias = "review", value_name = "STATUS", value_parser = [
-        PossibleValue::new("pending").alias("waiting"),
-        PossibleValue::new("changes-requested").alias("needs_changes"),
-        PossibleValue::new("approved"),
-    ])]
+    #[arg(long = "approval", help_heading = FILTERS, value_name = "STATUS", value_parser = ["pending", "changes-requested", "approved"])]
     review: Option<String>,
     /// Only videos awaiting approval from this user. Use `me` for yourself.
-    #[arg(long = "awaiting", help_heading = FILTERS, alias = "waits-for", value_name = "USER")]
+    #[arg(long = "awaiting", help_heading = FILTERS, value_name = "USER")]
     waits_for: Option<String>,
     /// Only the latest version of each video.
-    #[arg(long, help_heading = FILTERS, alias = "newest")]
+    #[arg(long, help_heading = FILTERS)]
     latest: bool,
     /// Only videos that match this saved search.
     #[arg(long, help_heading = FILTERS, value_name = "NAME")]

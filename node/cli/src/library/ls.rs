@@ -1,6 +1,5 @@
 //! `reelmesh ls`: lists the videos of the library.
 
-use api_types::Page;
 use api_types::library::original::OriginalFile;
 use api_types::library::video::{InPlaceState, Video, VideoStatus};
 use protocol::media::probe::VideoTrack;
@@ -8,7 +7,7 @@ use protocol::safety::SafetyState;
 
 use super::filter::Filter;
 use super::originals;
-use crate::client::Client;
+use crate::client::{Client, unknown};
 use crate::{Error, Shared, table};
 
 // Only `ls` has the short name, because `stringouts` uses `--in` for an in point.
@@ -66,13 +65,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let rows: Vec<_> = videos.iter().map(row).collect();
     if !rows.is_empty() {
-        table::print_released(
-            ["ID", "STATUS", "LENGTH", "RESOLUTION", "SIZE", "NAME"],
+        table::print(
+            ["ID", "STATUS", "DURATION", "RESOLUTION", "SIZE", "NAME"],
             &rows,
         );
     }
     let spoken: Vec<_> = videos.iter().flat_map(spoken_rows).collect();
-    if table::is_terminal() && !spoken.is_empty() {
+    if !spoken.is_empty() {
         println!();
         table::print(["NAME", "TIMECODE", "SPOKEN"], &spoken);
     }
@@ -109,20 +108,7 @@ pub(crate) async fn find(
     filter: &[(&'static str, String)],
     limit: usize,
 ) -> Result<Vec<Video>, Error> {
-    let mut cursor: Option<String> = None;
-    let mut videos: Vec<Video> = Vec::new();
-    while videos.len() < limit {
-        let mut query = filter.to_vec();
-        query.push(("limit", (limit - videos.len()).min(200).to_string()));
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<Video> = client.fetch("/videos", &query).await?;
-        videos.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
-    }
-    Ok(videos)
+    client.list("/videos", filter, limit).await
 }
 
 fn row(video: &Video) -> [String; 6] {
@@ -130,10 +116,10 @@ fn row(video: &Video) -> [String; 6] {
     // An audio file is rendered with a placeholder image, whose size means nothing to the user.
     let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
     let resolution = video.width.zip(video.height);
-    let resolution = resolution.filter(|_| !(is_audio && table::is_terminal()));
+    let resolution = resolution.filter(|_| !is_audio);
     [
         video.id.to_string(),
-        status(video) + table::term(&marker(video), ""),
+        status(video) + &marker(video),
         length.map_or_else(String::new, |(frames, rate)| table::length(frames, rate)),
         resolution.map_or_else(String::new, |(width, height)| format!("{width}x{height}")),
         table::bytes(video.size_bytes),
@@ -141,9 +127,9 @@ fn row(video: &Video) -> [String; 6] {
     ]
 }
 
-/// On a terminal, a sequence is shown with the end of its folder, because names repeat.
+/// A sequence is shown with the end of its folder, because names repeat.
 fn name(video: &Video) -> String {
-    match video.sequence.as_ref().filter(|_| table::is_terminal()) {
+    match &video.sequence {
         Some(sequence) if !sequence.folder.is_empty() => {
             format!("{} ({})", video.filename, folder_end(&sequence.folder))
         }
@@ -206,21 +192,23 @@ fn is_queued(progress_permille: u16, active_nodes: &[String]) -> bool {
 
 /// The status in words, with its progress.
 pub(crate) fn status(video: &Video) -> String {
+    if let Some(status) = unknown::value(video.id, "status") {
+        return status;
+    }
+
     let percent = table::percent(video.progress_permille);
     match video.status {
         VideoStatus::Uploading => format!("uploading {percent}"),
         // An in-place file that is still queued for probing.
-        VideoStatus::Probing if is_listed(video) => table::term("queued", "waiting").to_owned(),
-        VideoStatus::Probing => table::term("analysing", "probing").to_owned(),
-        VideoStatus::Rendering
-            if table::is_terminal() && is_queued(video.progress_permille, &video.at_work) =>
-        {
+        VideoStatus::Probing if is_listed(video) => "queued".to_owned(),
+        VideoStatus::Probing => "analysing".to_owned(),
+        VideoStatus::Rendering if is_queued(video.progress_permille, &video.at_work) => {
             "queued".to_owned()
         }
         VideoStatus::Rendering => format!("rendering {percent}"),
         VideoStatus::Ready => "ready".to_owned(),
         VideoStatus::Failed => "failed".to_owned(),
-        VideoStatus::Kept => table::term("stored", "kept").to_owned(),
+        VideoStatus::Kept => "stored".to_owned(),
     }
 }
 

@@ -1,6 +1,5 @@
 //! Lists originals with their safety, including sidecar files and videos in the trash.
 
-use api_types::Page;
 use api_types::library::original::OriginalFile;
 use protocol::safety::SafetyState;
 
@@ -13,20 +12,7 @@ pub(crate) async fn find(
     filter: &[(&'static str, String)],
     limit: usize,
 ) -> Result<Vec<OriginalFile>, Error> {
-    let mut cursor: Option<String> = None;
-    let mut files: Vec<OriginalFile> = Vec::new();
-    while files.len() < limit {
-        let mut query = filter.to_vec();
-        query.push(("limit", (limit - files.len()).min(200).to_string()));
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<OriginalFile> = client.fetch("/originals/files", &query).await?;
-        files.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
-    }
-    Ok(files)
+    client.list("/originals/files", filter, limit).await
 }
 
 pub(crate) fn print(files: &[OriginalFile]) {

@@ -21,7 +21,7 @@ pub(crate) struct Args {
     videos: Vec<String>,
     /// Delete permanently instead of moving to the trash. Also works on videos already in the
     /// trash.
-    #[arg(long, alias = "forever")]
+    #[arg(long)]
     permanently: bool,
 }
 
@@ -75,7 +75,6 @@ async fn delete(
         }
     };
     let (id, filename) = (video.id, table::printable(&video.filename));
-    // Older nodes have no string-outs.
     let query = [("video", id.to_string())];
     let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
     let synced: Option<Page<SyncedAudio>> = client.fetch("/synced-sound", &query).await.ok();
@@ -104,7 +103,7 @@ async fn delete(
         let trashed = client.trashed().await.ok();
         trashed.map(|videos| videos.iter().any(|one| one.id == id))
     };
-    let text = match is_trashed.filter(|_| table::is_terminal()) {
+    let text = match is_trashed {
         Some(true) => format!("Moved {filename} to the trash."),
         Some(false) if permanently => format!("Permanently deleted {filename}."),
         _ => format!("Deleted {} ({id}).", video.filename),

@@ -18,7 +18,7 @@ use crate::render::jobs;
 use crate::storage::originals::archive_facts;
 use crate::{Error, Shared, position, table, transcripts};
 
-/// Number of queued jobs that a terminal lists.
+/// Number of queued jobs that are listed.
 const QUEUED_SHOWN: usize = 3;
 
 #[derive(Debug, clap::Args)]
@@ -50,24 +50,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let query = [("video", video.id.to_string())];
     let page: Page<Job> = client.fetch("/jobs", &query).await?;
     let base = client.page_url().await;
-    let tracks = audio_lines(&client, &video).await;
+    let tracks = audio_tracks::list(&client, &video).await;
     let mut lines = facts(&video, tracks, &base);
-    if table::is_terminal() {
-        Box::pin(sequence::name_lut(&client, &mut lines)).await;
-        if !video.folder_path.is_empty() {
-            lines.push(("in folder", table::printable(&video.folder_path)));
-        }
-        // A video has no probe until it is analysed.
-        let path = format!("/videos/{}/probe", video.id);
-        if let Ok(probe) = Box::pin(client.fetch::<Probe>(&path, &[])).await {
-            add_format(&mut lines, &probe);
-            lines.extend(colour::facts(&probe));
-        }
-        // Older nodes have no transcripts.
-        let subtitles = Box::pin(transcripts::of_video(&client, video.id)).await;
-        let subtitles = subtitles.into_iter().flatten().filter(|it| it.is_ready);
-        lines.extend(subtitles.map(|it| ("subtitles", table::printable(&it.label))));
+    Box::pin(sequence::name_lut(&client, &mut lines)).await;
+    if !video.folder_path.is_empty() {
+        lines.push(("in folder", table::printable(&video.folder_path)));
     }
+    // A video has no probe until it is analysed.
+    let path = format!("/videos/{}/probe", video.id);
+    if let Ok(probe) = Box::pin(client.fetch::<Probe>(&path, &[])).await {
+        add_format(&mut lines, &probe);
+        lines.extend(colour::facts(&probe));
+    }
+    let subtitles = Box::pin(transcripts::of_video(&client, video.id)).await;
+    let subtitles = subtitles.into_iter().flatten().filter(|it| it.is_ready);
+    lines.extend(subtitles.map(|it| ("subtitles", table::printable(&it.label))));
     for (name, value) in lines {
         println!("{name:<12} {value}");
     }
@@ -114,33 +111,27 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let path = format!("/videos/{}/proxies", video.id);
     let proxies: Proxies = client.fetch(&path, &[]).await?;
     for each in &proxies.items {
-        println!(
-            "{:<12} {}",
-            table::term("proxy", "edit proxy"),
-            proxy::line(each)
-        );
+        println!("{:<12} {}", "proxy", proxy::line(each));
     }
     for notice in &video.notices {
         let is_warning = video.warnings.contains(notice);
         let label = if is_warning { "WARNING" } else { "notice" };
-        println!("{:<12} {notice}", table::term(label, "remark"));
+        println!("{label:<12} {notice}");
     }
     let mut shown = video.waiting_because.clone();
     let open = page.items.iter().filter(|job| job.state != JobState::Done);
     let mut queued = 0;
     for job in open {
-        if job.state == JobState::Waiting && table::is_terminal() {
+        if job.state == JobState::Waiting {
             queued += 1;
             if queued > QUEUED_SHOWN {
                 continue;
             }
         }
         let mut reasons = job.waiting_because.clone();
-        if table::is_terminal() {
-            reasons.retain(|reason| !shown.contains(reason));
-            shown.extend_from_slice(&reasons);
-        }
-        println!("{:<12} {}", table::term("job", "work"), line(job, &reasons));
+        reasons.retain(|reason| !shown.contains(reason));
+        shown.extend_from_slice(&reasons);
+        println!("{:<12} {}", "job", line(job, &reasons));
     }
     if queued > QUEUED_SHOWN {
         println!("{:<12} More jobs are queued; see `reelmesh jobs`.", "job");
@@ -173,10 +164,7 @@ fn video_format(video: &Video) -> Option<String> {
     let (width, height) = video.width.zip(video.height)?;
     Some(match (&video.video_codec, &video.container) {
         (Some(codec), Some(container)) if codec == VideoTrack::PLACEHOLDER_CODEC => {
-            format!(
-                "{}, in {container}",
-                table::term("audio only", "only sound")
-            )
+            format!("audio only, in {container}")
         }
         (Some(codec), Some(container)) => format!("{width}x{height}, {codec} in {container}"),
         _ => format!("{width}x{height}"),
@@ -209,28 +197,6 @@ fn field_order(video: &VideoTrack) -> Option<String> {
     Some(format!("{order} ({source})"))
 }
 
-/// One line for each audio track. Piped lines keep their released format.
-async fn audio_lines(client: &Client, video: &Video) -> Vec<String> {
-    if table::is_terminal() {
-        let lines = audio_tracks::list(client, video).await;
-        return lines.iter().map(|line| table::printable(line)).collect();
-    }
-    let lines = video.audio_tracks.iter().map(|track| {
-        format!(
-            "{}, {} channels, {} Hz, {}{}",
-            track.codec,
-            track.channels,
-            track.sample_rate,
-            track.language.as_deref().unwrap_or("no language"),
-            track
-                .label
-                .as_ref()
-                .map_or_else(String::new, |label| format!(", {label}"))
-        )
-    });
-    lines.collect()
-}
-
 fn facts(video: &Video, tracks: Vec<String>, base: &str) -> Vec<(&'static str, String)> {
     let mut facts = vec![
         ("name", video.filename.clone()),
@@ -255,16 +221,15 @@ fn facts(video: &Video, tracks: Vec<String>, base: &str) -> Vec<(&'static str, S
         add("storage", Some(storage_location(location)));
     }
     add(
-        table::term("duration", "length"),
+        "duration",
         video
             .duration_frames
             .zip(video.frame_rate)
             .filter(|_| !video.is_still)
             .map(|(frames, rate)| {
                 format!(
-                    "{} ({frames} frames at {rate}{})",
-                    table::length(frames, rate),
-                    table::term(" fps", "")
+                    "{} ({frames} frames at {rate} fps)",
+                    table::length(frames, rate)
                 )
             }),
     );
@@ -284,27 +249,24 @@ fn facts(video: &Video, tracks: Vec<String>, base: &str) -> Vec<(&'static str, S
     );
     add("note", video.note.clone());
     for track in tracks {
-        add("audio", Some(track));
+        add("audio", Some(table::printable(&track)));
     }
-    let selection = video
+    for line in video
         .audio_selection
         .iter()
-        .filter(|_| table::is_terminal());
-    for line in selection.flat_map(audio_tracks::describe) {
+        .flat_map(audio_tracks::describe)
+    {
         add("plays", Some(table::printable(&line)));
     }
     // The renditions of an audio file describe its placeholder image.
     let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
-    if !(is_audio && table::is_terminal()) {
+    if !is_audio {
         for rendition in &video.renditions {
             add("rendition", Some(rendition_line(rendition)));
         }
     }
     let base = base.trim_end_matches('/');
-    add(
-        table::term("url", "page"),
-        Some(format!("{base}/videos/{}", video.id)),
-    );
+    add("url", Some(format!("{base}/videos/{}", video.id)));
     add(
         "hls",
         video.hls_url.as_ref().map(|url| format!("{base}{url}")),
@@ -371,7 +333,7 @@ fn rendition_line(rendition: &Rendition) -> String {
         codec @ VideoCodec::Av1 => format!(", {}", codec.name()),
     };
     let mark = if rendition.on_demand {
-        table::term(", on demand", "")
+        ", on demand"
     } else {
         ""
     };
@@ -397,38 +359,15 @@ fn comment_line(comment: &Comment) -> String {
 fn line(job: &Job, reasons: &[String]) -> String {
     let because = match job.state {
         JobState::Waiting => reasons.join(" "),
-        JobState::Running => table::percent(job.progress_permille),
         _ => job
             .failure
             .as_ref()
             .map_or_else(String::new, |f| f.message.clone()),
     };
-    if table::is_terminal() {
-        let text = format!(
-            "{}, {}",
-            jobs::title(&job.kind, job.on_demand),
-            jobs::state(job)
-        );
-        if job.state == JobState::Running || because.is_empty() {
-            return text;
-        }
-        return format!("{text}: {because}");
+    let title = jobs::title(&job.kind, job.on_demand);
+    let text = format!("{title}, {}", jobs::state(job));
+    if job.state == JobState::Running || because.is_empty() {
+        return text;
     }
-    piped_line(&job.kind, job.state, &because)
-}
-
-fn piped_line(kind: &str, state: JobState, because: &str) -> String {
-    let state = format!("{state:?}").to_lowercase();
-    format!("{kind} {state}: {because}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_reason_keeps_its_case() {
-        let line = piped_line("probe", JobState::Waiting, "It needs 528 MiB.");
-        assert_eq!(line, "probe waiting: It needs 528 MiB.");
-    }
+    format!("{text}: {because}")
 }

@@ -171,24 +171,23 @@ async fn report_remaining(shared: &Shared, client: &Client, held: usize) -> Resu
     Ok(())
 }
 
-#[expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "this is the command line"
-)]
+#[expect(clippy::print_stdout, reason = "this is the command line")]
 fn list(trash: &[TrashedVideo]) {
     let row = |one: &TrashedVideo| {
         [
             one.id.to_string(),
             table::bytes(one.size_bytes),
-            table::time_or_date(one.deleted_at),
+            table::time(one.deleted_at),
             one.deleted_by.clone().unwrap_or_default(),
             kept_until(one),
             one.filename.clone(),
         ]
     };
     let rows: Vec<_> = trash.iter().map(row).collect();
-    table::print_released(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
+    table::print(
+        ["ID", "SIZE", "DELETED", "DELETED BY", "EXPIRES", "NAME"],
+        &rows,
+    );
     let held = |one: &TrashedVideo| {
         let reason = one.held_because.as_ref()?;
         Some(format!("\n  {}: {reason}", table::printable(&one.filename)))
@@ -198,24 +197,19 @@ fn list(trash: &[TrashedVideo]) {
         return;
     }
     let heading = "Uploads from a disconnected site are held until you restore or delete them:";
-    if table::is_terminal() {
-        println!("\n{heading}{held}");
-    } else {
-        // Scripts read the table, so standard output has nothing else.
-        eprintln!("{heading}{held}");
-    }
+    println!("\n{heading}{held}");
 }
 
 /// When a video is permanently deleted: after its trash period and its lock have both ended.
 fn kept_until(video: &TrashedVideo) -> String {
     let end = video.kept_until.max(video.locked_until.unwrap_or_default());
 
-    if video.held_because.is_some() && table::is_terminal() {
+    if video.held_because.is_some() {
         "held".to_owned()
-    } else if video.locked_until.is_some() && table::is_terminal() {
+    } else if video.locked_until.is_some() {
         format!("{} (locked)", table::time(end))
     } else {
-        table::time_or_date(end)
+        table::time(end)
     }
 }
 
@@ -311,7 +305,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_piped_table_has_the_end_of_a_later_lock() {
+    fn a_video_expires_at_the_end_of_a_later_lock() {
         let day = |number: i64| Timestamp::from_millis((number - 1) * 86_400_000);
         let shown = |locked_until| {
             kept_until(&TrashedVideo {
@@ -329,8 +323,8 @@ mod tests {
             })
         };
 
-        assert_eq!(shown(None), "1970-01-10");
-        assert_eq!(shown(Some(day(5))), "1970-01-10");
-        assert_eq!(shown(Some(day(20))), "1970-01-20");
+        assert_eq!(shown(None), table::time(day(10)));
+        assert_eq!(shown(Some(day(5))), table::time(day(10)) + " (locked)");
+        assert_eq!(shown(Some(day(20))), table::time(day(20)) + " (locked)");
     }
 }

@@ -62,10 +62,8 @@ pub(super) async fn notices(client: &Client) -> Result<Vec<String>, Error> {
         ("/trash/comments", "comment", "comments"),
     ] {
         let page: Page<serde_json::Value> = match client.fetch(path, &[]).await {
-            Err(error) if error.kind() == Kind::Unreachable => return Err(error),
-            // Older nodes lack the list.
-            Err(_) => continue,
-            Ok(page) => page,
+            Err(error) if error.kind() == Kind::Refused => continue,
+            page => page?,
         };
         if page.total > 0 {
             let count = table::count(page.total, noun);
@@ -77,8 +75,7 @@ pub(super) async fn notices(client: &Client) -> Result<Vec<String>, Error> {
     Ok(notices)
 }
 
-/// Reports a deletion. On a terminal, it says so if the item is now in `/trash/{list}`, and then
-/// returns true. Piped output keeps the released sentence.
+/// Reports a deletion, and returns whether it has said that the item is now in `/trash/{list}`.
 pub(crate) async fn report_deleted(
     shared: &Shared,
     client: &Client,
@@ -87,7 +84,7 @@ pub(crate) async fn report_deleted(
     id: impl Display,
 ) -> bool {
     let id = id.to_string();
-    let is_trashed = table::is_terminal() && !shared.json && contains(client, list, &id).await;
+    let is_trashed = !shared.json && contains(client, list, &id).await;
 
     print(shared, &serde_json::json!({ "deleted": id }), || {
         if is_trashed {

@@ -73,13 +73,13 @@ enum Webhooks {
         no_alerts: bool,
     },
     /// Enable a webhook. It receives only new events.
-    #[command(alias = "on", after_help = examples!("webhooks enable hooks.example"))]
+    #[command(after_help = examples!("webhooks enable hooks.example"))]
     Enable {
         /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
     /// Disable a webhook. Queued deliveries are dropped.
-    #[command(alias = "off", after_help = examples!("webhooks disable hooks.example"))]
+    #[command(after_help = examples!("webhooks disable hooks.example"))]
     Disable {
         /// Webhook ID, or a unique part of its URL.
         webhook: String,
@@ -123,7 +123,7 @@ enum Webhooks {
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kinds {
     /// Only send these events, separated by commas.
-    #[arg(long = "events", alias = "on", value_name = "EVENTS", value_delimiter = ',', value_parser = names())]
+    #[arg(long = "events", value_name = "EVENTS", value_delimiter = ',', value_parser = names())]
     on: Vec<String>,
 }
 
@@ -292,10 +292,10 @@ fn state(webhook: &Webhook) -> String {
                 WebhookOff::Restored => "disabled after a backup was restored",
                 WebhookOff::CreatorLeft => off.as_str(),
             };
-            table::term(text, off.as_str()).to_owned()
+            text.to_owned()
         }
         (None, Some(since)) => format!("failing since {}", table::time(since)),
-        (None, None) => table::term("enabled", "on").to_owned(),
+        (None, None) => "enabled".to_owned(),
     }
 }
 
@@ -364,7 +364,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         ]
     };
     let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print_released(["ID", "HOST", "WAITING", "STATE"], &rows);
+    table::print(["ID", "HOST", "QUEUED", "STATE"], &rows);
     Ok(())
 }
 
@@ -385,7 +385,7 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
             table::time(one.at),
             one.event.as_deref().unwrap_or(one.kind.as_str()).to_owned(),
             match one.state.as_str() {
-                "waiting" => table::term("queued", "waiting").to_owned(),
+                "waiting" => "queued".to_owned(),
                 state => state.to_owned(),
             },
             answer.or_else(|| one.error.clone()).unwrap_or_default(),
@@ -393,8 +393,7 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
         ]
     };
     let rows: Vec<_> = page.items.iter().map(row).collect();
-    let response = table::term("RESPONSE", "ANSWER");
-    table::print(["ID", "TIME", "EVENT", "STATE", response, "NAME"], &rows);
+    table::print(["ID", "TIME", "EVENT", "STATE", "RESPONSE", "NAME"], &rows);
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use crate::{Error, Kind, Shared, examples, table};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Action {
     /// List the previous, current and next signing keys, with their secrets.
-    #[command(alias = "keys", after_help = examples!("signing-keys ls", "signing-keys ls --for nginx"))]
+    #[command(after_help = examples!("signing-keys ls", "signing-keys ls --for nginx"))]
     Ls {
         /// Print the keys in the configuration format of this CDN.
         #[arg(long = "for", value_name = "CDN")]
@@ -21,7 +21,7 @@ pub(crate) enum Action {
     Rotate {
         /// Use the key listed as next, so that a CDN that already has it keeps working. Do not use this if
         /// that key has leaked.
-        #[arg(long = "use-next", alias = "announced")]
+        #[arg(long = "use-next")]
         announced: bool,
     },
 }

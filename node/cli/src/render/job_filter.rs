@@ -1,6 +1,5 @@
 //! The options of `reelmesh jobs ls` that select jobs by state, node, card and time.
 
-use clap::builder::PossibleValue;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use protocol::time::Timestamp;
@@ -13,13 +12,7 @@ use crate::upload::cards;
 #[derive(Debug, Default, PartialEq, Eq, clap::Args)]
 pub(super) struct JobFilter {
     /// Only jobs in this state.
-    #[arg(long, value_parser = [
-        PossibleValue::new("queued").alias("waiting"),
-        PossibleValue::new("running"),
-        PossibleValue::new("done"),
-        PossibleValue::new("failed"),
-        PossibleValue::new("cancelled"),
-    ])]
+    #[arg(long, value_parser = ["queued", "running", "done", "failed", "cancelled"])]
     state: Option<String>,
     /// Only jobs that this node runs, or ran last.
     #[arg(long, value_name = "NAME")]

@@ -12,11 +12,8 @@ use protocol::job::Priority;
 use super::estimate;
 use super::job_filter::JobFilter;
 use super::job_selection::{self, Selection};
-use crate::client::Client;
+use crate::client::{Client, unknown};
 use crate::{Error, Kind, Shared, examples, table};
-
-/// The API's maximum page size.
-const PAGE_MAX: usize = 200;
 
 /// The number of jobs that are listed without `--limit`.
 const LIMIT: usize = 200;
@@ -27,11 +24,9 @@ const UNFINISHED: [(&str, &str); 5] = [
     ("state", "running"),
     ("state", "failed"),
     ("state", "cancelled"),
-    UNPUBLISHED,
+    // Rendered jobs whose files are not in the origin yet.
+    ("unpublished", "true"),
 ];
-
-/// Selects rendered jobs whose files are not in the origin yet. Older nodes reject it.
-const UNPUBLISHED: (&str, &str) = ("unpublished", "true");
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -285,9 +280,10 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
         }
         return Ok(());
     }
-    print_table(&jobs);
+    let head = ["ID", "JOB", "STATE", "NODE", "ENDED", "ATTEMPTS", "VIDEO"];
+    table::print(head, &jobs.iter().map(row).collect::<Vec<_>>());
     let reasons = jobs.iter().flat_map(|job| &job.waiting_because);
-    let repeated = repeated(reasons.filter(|_| table::is_terminal()));
+    let repeated = repeated(reasons);
     for (reason, count) in &repeated {
         println!("{count} jobs: {reason}");
     }
@@ -300,11 +296,10 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
         // Only for running jobs, to keep the list short.
         if let Some(reason) = &job.placed_because
             && job.state == JobState::Running
-            && table::is_terminal()
         {
             println!("{} ({}): {reason}", job.filename, name(&job));
         }
-        if let Some(node) = job.duplicate_node.as_ref().filter(|_| table::is_terminal()) {
+        if let Some(node) = &job.duplicate_node {
             let reason = format!("Also running on {node}. The first result is used.");
             println!("{} ({}): {reason}", job.filename, name(&job));
         }
@@ -313,24 +308,6 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
         }
     }
     Ok(())
-}
-
-/// Only a terminal gets the time at which each job ended.
-fn print_table(jobs: &[Job]) {
-    if !table::is_terminal() {
-        let rows: Vec<_> = jobs.iter().map(row).collect();
-        table::print_released(["ID", "WORK", "STATE", "NODE", "TRIES", "VIDEO"], &rows);
-        return;
-    }
-
-    let with_end = |job: &Job| {
-        let [id, work, state, node, tries, video] = row(job);
-        let ended = job.finished_at.map_or_else(String::new, table::time);
-        [id, work, state, node, ended, tries, video]
-    };
-    let rows: Vec<_> = jobs.iter().map(with_end).collect();
-    let head = ["ID", "WORK", "STATE", "NODE", "ENDED", "TRIES", "VIDEO"];
-    table::print_released(head, &rows);
 }
 
 /// Fetches the jobs to list, newest first.
@@ -343,55 +320,22 @@ async fn newest(client: &Client, args: &ListArgs) -> Result<Vec<Job>, Error> {
         UNFINISHED.map(Some).to_vec()
     };
     let parameters = args.filter.parameters(client).await?;
-    let parameters = parameters.as_slice();
     // The map also merges a job that changed its state between two requests.
     let mut jobs = BTreeMap::new();
     for filter in filters {
-        let fetch = |mut query: Query| async move {
-            query.extend(filter.map(|(name, value)| (name, value.to_owned())));
-            query.extend_from_slice(parameters);
-            client.fetch::<Page<Job>>("/jobs", &query).await
-        };
-        let found = match read_pages(limit, fetch).await {
-            Err(error) if filter == Some(UNPUBLISHED) && error.kind() == Kind::Usage => continue,
-            found => found?,
-        };
-        for job in found {
+        let mut query = parameters.clone();
+        query.extend(filter.map(|(name, value)| (name, value.to_owned())));
+        for job in client.list::<Job>("/jobs", &query, limit).await? {
             jobs.insert((job.created_at, job.id), job);
         }
     }
     Ok(jobs.into_values().rev().take(limit).collect())
 }
 
-type Query = Vec<(&'static str, String)>;
-
-/// Follows the cursor until the list ends or `limit` items have been read.
-async fn read_pages<T, F>(limit: usize, fetch: impl Fn(Query) -> F) -> Result<Vec<T>, Error>
-where
-    F: Future<Output = Result<Page<T>, Error>>,
-{
-    let mut items = Vec::new();
-    let mut cursor: Option<String> = None;
-    loop {
-        let mut query = vec![("limit", (limit - items.len()).min(PAGE_MAX).to_string())];
-        query.extend(cursor.map(|cursor| ("cursor", cursor)));
-        let page = fetch(query).await?;
-        items.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() || items.len() >= limit {
-            return Ok(items);
-        }
-    }
-}
-
 async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
     let id = parsed(id)?;
     let job: Job = client.fetch(&format!("/jobs/{id}"), &[]).await?;
     let failure = job.failure.as_ref().map(|failure| failure.message.clone());
-    let on_terminal = |text: Option<String>| {
-        let shown = text.filter(|_| table::is_terminal());
-        shown.unwrap_or_default()
-    };
     let fields = [
         ("job", title(&job.kind, job.on_demand)),
         ("id", id.to_string()),
@@ -399,10 +343,12 @@ async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
         ("state", state(&job)),
         (
             "estimate",
-            on_terminal(job.estimate.as_ref().map(estimate::describe)),
+            job.estimate
+                .as_ref()
+                .map_or_else(String::new, estimate::describe),
         ),
         ("reason", job.waiting_because.join(" ")),
-        ("failed", on_terminal(failed_at(&job))),
+        ("failed", failed_at(&job).unwrap_or_default()),
         ("error", failure.unwrap_or_default()),
         ("priority", priority_name(job.priority)),
         ("node", job.node.clone().unwrap_or_default()),
@@ -468,7 +414,7 @@ fn file_title(file: &str, unit: &str) -> String {
 }
 
 fn name(job: &Job) -> String {
-    table::term(&title(&job.kind, job.on_demand), &job.kind).to_owned()
+    title(&job.kind, job.on_demand)
 }
 
 /// Counts the reasons that occur more than once.
@@ -482,24 +428,27 @@ fn repeated<'a>(reasons: impl Iterator<Item = &'a String>) -> BTreeMap<String, u
 }
 
 pub(crate) fn state(job: &Job) -> String {
+    if let Some(state) = unknown::value(job.id, "state") {
+        return state;
+    }
+
     match job.state {
-        JobState::Waiting => table::term("queued", "waiting").to_owned(),
+        JobState::Waiting => "queued".to_owned(),
         JobState::Running => format!("running {}", table::percent(job.progress_permille)),
-        JobState::Done if !job.waiting_because.is_empty() => {
-            table::term("publishing", "done").to_owned()
-        }
+        JobState::Done if !job.waiting_because.is_empty() => "publishing".to_owned(),
         JobState::Done => "done".to_owned(),
         JobState::Failed => "failed".to_owned(),
         JobState::Cancelled => "cancelled".to_owned(),
     }
 }
 
-fn row(job: &Job) -> [String; 6] {
+fn row(job: &Job) -> [String; 7] {
     [
         job.id.to_string(),
         name(job),
         state(job),
         job.node.clone().unwrap_or_default(),
+        job.finished_at.map_or_else(String::new, table::time),
         format!("{} of {}", job.attempts, job.max_attempts),
         job.filename.clone(),
     ]
@@ -518,26 +467,6 @@ mod tests {
         assert_eq!(title("pull-audio", false), "Pull frames, audio");
         assert_eq!(title("probe", false), "Analyse");
         assert_eq!(title("new-kind", false), "new-kind");
-    }
-
-    #[tokio::test]
-    async fn a_limit_above_the_page_size_reads_several_pages() {
-        // A list of the numbers below 500.
-        let fetch = |query: Query| {
-            let size: usize = query[0].1.parse().unwrap();
-            assert!(size <= PAGE_MAX);
-            let start: usize = query.get(1).map_or(0, |(_, text)| text.parse().unwrap());
-            let end = (start + size).min(500);
-            std::future::ready(Ok::<_, Error>(Page {
-                items: (start..end).collect::<Vec<usize>>(),
-                next_cursor: (end < 500).then(|| end.to_string()),
-                total: 500,
-            }))
-        };
-        for (limit, count) in [(3, 3), (450, 450), (1000, 500)] {
-            let items = read_pages(limit, fetch).await.unwrap();
-            assert!(items.into_iter().eq(0..count));
-        }
     }
 
     #[test]

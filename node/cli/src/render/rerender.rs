@@ -167,11 +167,7 @@ fn print_summary(shared: &Shared, video: &Video, options: RenderAgain, done: Ren
     }
     for (count, one, many) in [
         (done.subclips, "subclip", "subclips"),
-        (
-            done.proxies,
-            table::term("proxy", "edit proxy"),
-            table::term("proxies", "edit proxies"),
-        ),
+        (done.proxies, "proxy", "proxies"),
     ] {
         match count {
             0 => {}

@@ -201,10 +201,7 @@ async fn decide(
     let done = match decision {
         Some(Decision::Approved) => "Approved",
         Some(Decision::NeedsChanges) => "Requested changes to",
-        None => table::term(
-            "Withdrew your approval or change request for",
-            "Withdrew your decision on",
-        ),
+        None => "Withdrew your approval or change request for",
     };
     print(shared, &value, || printable(&format!("{done} {filename}.")));
     Ok(())

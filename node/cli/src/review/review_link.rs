@@ -22,32 +22,12 @@ use crate::editing::stringout;
 use crate::{Error, Kind, Shared, examples, prompt, table};
 
 const NONE_VISIBLE: &str = "There are no review links that you can manage.";
-const NONE_YET: &str = "No review links yet. Create one with `reelmesh links create VIDEO`.";
 const MP4_INSTEAD: &str = "Guests download each subclip as an H.264 MP4, not in its own format. To offer its own file, add --restrict-subclips=false, which also lets them play the whole video.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     #[command(subcommand)]
     action: Option<Action>,
-}
-
-// The released `reelmesh share`, which creates a link if it has no subcommand.
-#[derive(Debug, clap::Args)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
-pub(crate) struct ShareArgs {
-    #[command(subcommand)]
-    action: Option<Action>,
-    #[command(flatten)]
-    create: CreateArgs,
-}
-
-impl From<ShareArgs> for Args {
-    fn from(args: ShareArgs) -> Self {
-        let create = Action::Create(args.create);
-        Self {
-            action: Some(args.action.unwrap_or(create)),
-        }
-    }
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -72,7 +52,7 @@ struct CreateArgs {
     #[arg(long)]
     watermark: bool,
     /// Always show the latest version of each video, including versions added later.
-    #[arg(long, alias = "newest")]
+    #[arg(long)]
     latest: bool,
     /// Title shown above the videos. Defaults to the name of the first video.
     #[arg(
@@ -84,18 +64,16 @@ struct CreateArgs {
     title: String,
     /// Prompt for a password that guests must enter. Without a terminal, it is read from standard
     /// input.
-    #[arg(long = "password", alias = "passphrase")]
-    #[arg(id = "passphrase")]
+    #[arg(long)]
     password: bool,
     /// Time until the link expires, such as 14d, or "never". The default is 30 days.
-    #[arg(long = "expires", alias = "ends-in", value_name = "DURATION")]
-    ends_in: Option<Expiry>,
+    #[arg(long, value_name = "DURATION")]
+    expires: Option<Expiry>,
     /// Do not let guests comment.
     #[arg(long)]
     no_comments: bool,
     /// Do not let guests approve or request changes.
-    #[arg(long = "no-approvals", alias = "no-verdicts")]
-    #[arg(id = "no_verdicts")]
+    #[arg(long)]
     no_approvals: bool,
     /// File types that guests can download, separated by commas.
     #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["mp4", "proxy", "subclip", "original"])]
@@ -136,7 +114,7 @@ enum Action {
     #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy", "links create --stringout Selects --watermark --download mp4"))]
     Create(CreateArgs),
     /// Re-enable a disabled review link, or extend one. If its creator has lost access, you take it over.
-    #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\"", "links enable \"Trailer for approval\" --expires 14d"))]
+    #[command(after_help = examples!("links enable \"Trailer for approval\"", "links enable \"Trailer for approval\" --expires 14d"))]
     Enable {
         /// Title, URL or ID of the link.
         link: String,
@@ -145,7 +123,7 @@ enum Action {
         expires: Option<Expiry>,
     },
     /// Disable a review link. This also stops any playback in progress.
-    #[command(alias = "end", after_help = examples!("links disable \"Trailer for approval\""))]
+    #[command(after_help = examples!("links disable \"Trailer for approval\""))]
     Disable {
         /// Title, URL or ID of the link.
         link: String,
@@ -158,28 +136,14 @@ enum Action {
     },
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     match args.action.unwrap_or(Action::Ls) {
         Action::Create(args) => create(shared, &client, args).await,
         Action::Ls => {
             let page: Page<ReviewLink> = client.fetch("/shares", &[]).await?;
-            if shared.json {
-                let lines = page.items.iter().map(|one| crate::json!(one));
-                lines.for_each(|line| println!("{line}"));
-            } else if page.items.is_empty() {
-                println!("{}", table::term(NONE_VISIBLE, NONE_YET));
-            } else if table::is_terminal() {
-                let rows: Vec<[String; 6]> = page.items.iter().map(row_with_id).collect();
-                table::print(
-                    ["STATE", "VIDEOS", "GUESTS", "EXPIRES", "TITLE", "ID"],
-                    &rows,
-                );
-            } else {
-                let rows: Vec<[String; 5]> = page.items.iter().map(row).collect();
-                table::print_released(["STATE", "VIDEOS", "GUESTS", "ENDS", "TITLE"], &rows);
-            }
+            let head = ["TITLE", "STATE", "VIDEOS", "GUESTS", "EXPIRES", "ID"];
+            table::print_list(shared, &page.items, NONE_VISIBLE, head, row);
             Ok(())
         }
         Action::Show { link } => {
@@ -234,7 +198,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         welcome: String::new(),
         items,
         password: args.password.then(password).transpose()?,
-        ends_at: args.ends_in.map(Expiry::time),
+        ends_at: args.expires.map(Expiry::time),
         comments: !args.no_comments,
         approvals: !args.no_approvals,
         download: args.download.iter().filter_map(kind).collect(),
@@ -251,7 +215,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     if offers_mp4_instead {
         eprintln!("{MP4_INSTEAD}");
     }
-    if args.ends_in.is_none() && review_link.ends_at.is_some() && !shared.json {
+    if args.expires.is_none() && review_link.ends_at.is_some() && !shared.json {
         eprintln!("The link expires in 30 days. Use --expires for another time, or \"never\".");
     }
     Ok(())
@@ -304,32 +268,20 @@ async fn find(client: &Client, name: &str) -> Result<ReviewLink, Error> {
 fn state(review_link: &ReviewLink) -> &'static str {
     let has_expired = review_link.ends_at.is_some_and(|end| end <= now());
     match (review_link.is_open, review_link.ended_at) {
-        (true, _) => table::term("active", "open"),
-        (false, Some(_)) => table::term("disabled", "ended"),
-        (false, None) => table::term(if has_expired { "expired" } else { "inactive" }, "closed"),
+        (true, _) => "active",
+        (false, Some(_)) => "disabled",
+        (false, None) if has_expired => "expired",
+        (false, None) => "inactive",
     }
 }
 
-fn row(review_link: &ReviewLink) -> [String; 5] {
+fn row(review_link: &ReviewLink) -> [String; 6] {
     [
+        review_link.title.clone(),
         state(review_link).to_owned(),
         review_link.videos.to_string(),
         review_link.visits.len().to_string(),
-        review_link
-            .ends_at
-            .map_or_else(String::new, table::time_or_date),
-        review_link.title.clone(),
-    ]
-}
-
-fn row_with_id(review_link: &ReviewLink) -> [String; 6] {
-    let [status, videos, guests, expires, title] = row(review_link);
-    [
-        status,
-        videos,
-        guests,
-        expires,
-        title,
+        review_link.ends_at.map_or_else(String::new, table::time),
         review_link.id.to_string(),
     ]
 }
@@ -352,13 +304,13 @@ fn described(review_link: &ReviewLink) -> String {
 
 fn guest(visit: &Visit) -> String {
     let name = match visit.name.as_str() {
-        "" => table::term("Anonymous guest", "somebody"),
+        "" => "Anonymous guest",
         name => name,
     };
     let watched = |one: &Watched| format!("{} {}", one.filename, table::percent(one.permille));
     let watched: Vec<String> = visit.watched.iter().map(watched).collect();
     let watched = match &watched[..] {
-        [] => table::term("opened the link", "opened it").to_owned(),
+        [] => "opened the link".to_owned(),
         watched => format!("watched {}", watched.join(", ")),
     };
     format!("  {}  {name} {watched}", table::time(visit.last_at))

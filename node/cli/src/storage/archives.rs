@@ -62,10 +62,6 @@ struct DrainArgs {
     /// Only show what would be copied.
     #[arg(long, conflicts_with = "wait")]
     dry_run: bool,
-    /// URL of a node, or several separated by commas.
-    // This replaces the global option of the same ID, whose earlier name is `--to`.
-    #[arg(id = "to", long = "server", value_name = "URL")]
-    _server: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]

@@ -70,11 +70,6 @@ pub(crate) struct ArchiveArgs {
     /// Only show what would be archived.
     #[arg(long, conflicts_with = "wait")]
     dry_run: bool,
-    /// URL of a node, or several separated by commas.
-    // This replaces the global option of the same ID, whose earlier name is `--to`. Clap still
-    // passes the value on to `Shared`.
-    #[arg(id = "to", long = "server", value_name = "URL")]
-    _server: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]

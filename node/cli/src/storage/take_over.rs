@@ -120,7 +120,7 @@ fn print(shared: &Shared, report: &Report) {
         fields.push(("To verify", format!("up to {}", table::bytes(bytes))));
     }
 
-    table::wide_details(shared, report, &fields);
+    table::details(shared, report, &fields);
     if shared.json {
         return;
     }

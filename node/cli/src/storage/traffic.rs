@@ -5,7 +5,6 @@ use protocol::usage::ArchiveTraffic;
 use crate::progress::print_notice;
 use crate::{Shared, table};
 
-/// Prints to standard error, because scripts may match the output. Older nodes report no traffic.
 pub(super) fn print(shared: &Shared, traffic: Option<ArchiveTraffic>, destination: &str) {
     let Some(traffic) = traffic.filter(|traffic| traffic.read_bytes > 0 && !shared.json) else {
         return;

@@ -72,8 +72,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     table::print(PROJECT_HEAD, &rows);
     if report.hidden_projects > 0 {
-        let noun = table::term("restricted project", "sealed project");
-        let hidden = table::count(report.hidden_projects, noun);
+        let hidden = table::count(report.hidden_projects, "restricted project");
         println!("The total includes {hidden} that you can't see.");
     }
     if !report.nodes.is_empty() {

@@ -76,7 +76,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
 /// Names the items that add nothing to the export, apart from gaps and stills.
 async fn warn_of_missing_words(client: &Client, stringout: &Stringout) {
     let path = format!("/stringouts/{}/transcript", stringout.id);
-    // Older nodes lack this route. The export itself reports other errors, and an empty result.
+    // The export itself reports errors, and an empty result.
     let Ok(cues) = client.fetch::<Page<StringoutCue>>(&path, &[]).await else {
         return;
     };

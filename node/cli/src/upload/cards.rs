@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use api_types::Page;
 use api_types::library::folder::Folders;
 use api_types::library::trash::TrashedVideo;
 use api_types::library::video::MISSING_FILES_HEADER;
@@ -11,7 +10,6 @@ use api_types::upload::card::{Card, CardContents, CardFile, Recording};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use protocol::id::CardId;
 use protocol::name::is_in_folder;
-use serde::de::DeserializeOwned;
 
 use super::card_download;
 use crate::client::Client;
@@ -27,8 +25,6 @@ use crate::{Error, Kind, Shared, examples, table};
 pub(crate) struct Args {
     #[command(subcommand)]
     action: Option<Action>,
-    #[command(flatten)]
-    released: CardArgs,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -53,21 +49,7 @@ enum Action {
     /// Files that are already in the folder are skipped. If one of them has different content,
     /// nothing is written unless you add --force.
     #[command(after_help = examples!("cards download A001 -o /mnt/raid/A001", "cards download A001 -o A001.zip"))]
-    Download {
-        /// Name or ID of the card.
-        card: String,
-        /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
-        #[arg(short, long, value_name = "PATH")]
-        output: PathBuf,
-        /// Only the files in this folder of the card and in its subfolders.
-        #[arg(long, value_name = "PATH")]
-        folder: Option<String>,
-        /// Replace existing files that have different content.
-        #[arg(long)]
-        force: bool,
-        #[command(flatten)]
-        partial: missing::Args,
-    },
+    Download(DownloadArgs),
     /// Remove a card, but keep its videos in the library.
     ///
     /// Files stored only as part of this card, such as camera raw files and sidecars, are moved to
@@ -79,112 +61,80 @@ enum Action {
     },
 }
 
-// The released `reelmesh cards [CARD]`, which can express every subcommand.
-#[derive(Debug, Default, clap::Args)]
-struct CardArgs {
-    #[arg(hide = true)]
-    card: Option<String>,
-    #[arg(short, long, hide = true, requires = "card")]
-    output: Option<PathBuf>,
-    #[arg(long, hide = true, requires = "output")]
-    force: bool,
-    #[arg(long, hide = true, requires = "card", conflicts_with = "output")]
-    forget: bool,
-    #[arg(skip)]
+#[derive(Debug, clap::Args)]
+struct DownloadArgs {
+    /// Name or ID of the card.
+    card: String,
+    /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
+    #[arg(short, long, value_name = "PATH")]
+    output: PathBuf,
+    /// Only the files in this folder of the card and in its subfolders.
+    #[arg(long, value_name = "PATH")]
     folder: Option<String>,
-    #[arg(skip)]
-    subfolders: bool,
-    #[arg(skip)]
+    /// Replace existing files that have different content.
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
     partial: missing::Args,
 }
 
-impl TryFrom<Args> for CardArgs {
-    type Error = Error;
-
-    fn try_from(args: Args) -> Result<Self, Error> {
-        let of = |card: String| Self {
-            card: Some(card),
-            ..Self::default()
-        };
-        Ok(match args.action {
-            None => args.released,
-            Some(_) if args.released.card.is_some() => {
-                let error = Error::new(Kind::Usage, "the card must come after the command");
-                return Err(error.hint("for example, `reelmesh cards show A001`"));
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match args.action.unwrap_or(Action::Ls) {
+        Action::Ls => list(shared, &client).await,
+        Action::Show {
+            card,
+            folder,
+            subfolders,
+        } => {
+            let card = contents(&client, &card, folder.as_deref()).await?;
+            if subfolders {
+                return list_subfolders(shared, &client, card.card.id, folder.as_deref()).await;
             }
-            Some(Action::Ls) => Self::default(),
-            Some(Action::Show {
-                card,
-                folder,
-                subfolders,
-            }) => Self {
-                folder,
-                subfolders,
-                ..of(card)
-            },
-            Some(Action::Download {
-                card,
-                output,
-                folder,
-                force,
-                partial,
-            }) => Self {
-                output: Some(output),
-                folder,
-                force,
-                partial,
-                ..of(card)
-            },
-            Some(Action::Rm { card }) => Self {
-                forget: true,
-                ..of(card)
-            },
-        })
+            show(shared, &card);
+            Ok(())
+        }
+        Action::Download(args) => Box::pin(download(shared, &client, &args)).await,
+        Action::Rm { card } => {
+            remove(shared, &client, &contents(&client, &card, None).await?).await
+        }
     }
 }
 
-pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
-    let args = CardArgs::try_from(args)?;
-    let client = Client::new(shared)?;
-    let Some(name) = &args.card else {
-        return list(shared, &client).await;
-    };
-    let id = find(&client, name, Accept::Exact).await?;
+/// The files of the card `name`, or only those in `folder`.
+async fn contents(
+    client: &Client,
+    name: &str,
+    folder: Option<&str>,
+) -> Result<CardContents, Error> {
+    let id = find(client, name, Accept::Exact).await?;
     let mut card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
-    let within = args.folder.as_deref();
-    if let Some(folder) = within {
+    if let Some(folder) = folder {
         keep_folder(&mut card, folder)?;
     }
-    if args.subfolders {
-        return list_subfolders(shared, &client, id, within).await;
-    }
-    if args.forget {
-        return forget(shared, &client, &card).await;
-    }
-    let Some(output) = &args.output else {
-        show(shared, &card);
-        return Ok(());
-    };
+    Ok(card)
+}
 
-    let bars = Bars::new(shared);
-    let mut missing = Missing::new(&bars, args.partial);
+async fn download(shared: &Shared, client: &Client, args: &DownloadArgs) -> Result<(), Error> {
+    let card = contents(client, &args.card, args.folder.as_deref()).await?;
+    let mut missing = Missing::new(&Bars::new(shared), args.partial);
     for file in &card.missing {
         missing.add(file.path.as_ref().unwrap_or(&card.card.name), &file.reason);
     }
-    if is_archive(output) {
-        archive(shared, &client, &card, &args, output, &mut missing).await?;
-        missing.check("download", "file")
-    } else {
-        Box::pin(card_download::fetch(
-            shared,
-            &client,
-            &card,
-            output,
-            args.force,
-            &mut missing,
-        ))
-        .await
+
+    if is_archive(&args.output) {
+        archive(shared, client, &card, args, &mut missing).await?;
+        return missing.check("download", "file");
     }
+    card_download::fetch(
+        shared,
+        client,
+        &card,
+        &args.output,
+        args.force,
+        &mut missing,
+    )
+    .await
 }
 
 /// Removes the files outside `folder`. The totals and the safety still describe the whole card.
@@ -230,13 +180,14 @@ async fn list_subfolders(
     Ok(())
 }
 
-async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result<(), Error> {
+async fn remove(shared: &Shared, client: &Client, card: &CardContents) -> Result<(), Error> {
     let id = card.card.id;
     client.delete(&format!("/cards/{id}")).await?;
     // Count the card's files in the trash, because files that are also on another card are not
     // deleted.
     let ids: BTreeSet<_> = files(card).filter_map(|file| file.id).collect();
-    let trash: Vec<TrashedVideo> = all(client, "/trash")
+    let trash: Vec<TrashedVideo> = client
+        .list("/trash", &[], usize::MAX)
         .await
         .map_err(|error| error.hint("the card was removed"))?;
     let trashed = trash.iter().filter(|one| ids.contains(&one.id)).count() as u64;
@@ -257,26 +208,11 @@ pub(super) fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
     files.chain(&card.others)
 }
 
-async fn all<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Vec<T>, Error> {
-    let mut items = Vec::new();
-    let mut cursor: Option<String> = None;
-    loop {
-        let mut query = vec![("limit", "200".to_owned())];
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<T> = client.fetch(path, &query).await?;
-        items.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            return Ok(items);
-        }
-    }
-}
-
 pub(crate) async fn find(client: &Client, name: &str, accept: Accept) -> Result<CardId, Error> {
     if let Ok(id) = name.parse() {
         return Ok(id);
     }
-    let cards: Vec<Card> = all(client, "/cards").await?;
+    let cards: Vec<Card> = client.list("/cards", &[], usize::MAX).await?;
     let card = resolve(cards, name, accept)?.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no card {name:?}"))
             .hint("run `reelmesh cards ls` to list cards")
@@ -284,75 +220,46 @@ pub(crate) async fn find(client: &Client, name: &str, accept: Accept) -> Result<
     Ok(card.id)
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let cards: Vec<Card> = all(client, "/cards").await?;
-    if shared.json {
-        for card in &cards {
-            println!("{}", crate::json!(card));
-        }
-        return Ok(());
-    }
-    if cards.is_empty() {
-        println!("No cards yet. Add one with `reelmesh upload FOLDER`.");
-        return Ok(());
-    }
-    let row = |card: &Card| {
-        [
-            card.id.to_string(),
-            (card.videos + card.image_sequences).to_string(),
-            card.other_files.to_string(),
-            table::bytes(card.size_bytes),
-            card.name.clone(),
-        ]
-    };
-    // Scripts rely on the positions of the released columns.
-    if !table::is_terminal() {
-        let piped = |card: &Card| {
-            let [id, videos, others, size, name] = row(card);
-            let safe = if card.safe_to_erase { "yes" } else { "no" };
-            [id, videos, others, size, name, safe.to_owned()]
-        };
-        let rows: Vec<_> = cards.iter().map(piped).collect();
-        let head = [
-            "ID",
-            "VIDEOS",
-            "OTHER FILES",
-            "SIZE",
-            "NAME",
-            "SAFE TO ERASE",
-        ];
-        table::print_released(head, &rows);
-        return Ok(());
-    }
-    let with_safety = |card: &Card| {
-        let [id, videos, others, size, name] = row(card);
-        let safe = match card.shortfall {
-            _ if card.safe_to_erase => "yes".to_owned(),
-            Some(shortfall) => format!("no, {shortfall}"),
-            None if card.is_single_copy => "no, only 1 copy".to_owned(),
-            None => "no".to_owned(),
-        };
-        // The reason for a missing estimate is too long for a column.
-        let mut progress = card.progress.clone().unwrap_or_default();
-        if let Some(estimate) = &mut progress.estimate {
-            estimate.reason = None;
-        }
-        let progress = card_line(&progress).unwrap_or_default();
-        [id, videos, others, size, safe, progress, name]
-    };
-    let rows: Vec<_> = cards.iter().map(with_safety).collect();
-    let head = [
-        "ID",
-        "VIDEOS",
-        "OTHER FILES",
-        "SIZE",
-        "SAFE TO ERASE",
-        "PROGRESS",
-        "NAME",
-    ];
-    table::print_released(head, &rows);
+    let cards: Vec<Card> = client.list("/cards", &[], usize::MAX).await?;
+    let empty = "No cards yet. Add one with `reelmesh upload FOLDER`.";
+    table::print_list(shared, &cards, empty, HEAD, row);
     Ok(())
+}
+
+const HEAD: [&str; 7] = [
+    "NAME",
+    "VIDEOS",
+    "OTHER FILES",
+    "SIZE",
+    "SAFE TO ERASE",
+    "PROGRESS",
+    "ID",
+];
+
+fn row(card: &Card) -> [String; 7] {
+    let safe = match card.shortfall {
+        _ if card.safe_to_erase => "yes".to_owned(),
+        Some(shortfall) => format!("no, {shortfall}"),
+        None if card.is_single_copy => "no, only 1 copy".to_owned(),
+        None => "no".to_owned(),
+    };
+
+    // The reason for a missing estimate is too long for a column.
+    let mut progress = card.progress.clone().unwrap_or_default();
+    if let Some(estimate) = &mut progress.estimate {
+        estimate.reason = None;
+    }
+
+    [
+        card.name.clone(),
+        (card.videos + card.image_sequences).to_string(),
+        card.other_files.to_string(),
+        table::bytes(card.size_bytes),
+        safe,
+        card_line(&progress).unwrap_or_default(),
+        card.id.to_string(),
+    ]
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -393,16 +300,14 @@ fn show(shared: &Shared, card: &CardContents) {
         ),
         table::bytes(card.card.size_bytes)
     );
-    if let Some(line) = progress_line(&card.card).filter(|_| table::is_terminal()) {
+    if let Some(line) = progress_line(&card.card) {
         println!("{line}");
     }
-    if !card.card.safety_detail.is_empty() {
-        println!("{}", erase_advice(&card.card));
-    }
+    println!("{}", erase_advice(&card.card));
     for (name, text) in card.card.archive.iter().flat_map(archive_facts) {
         println!("{name:<12} {text}");
     }
-    table::print_released(["ID", "SIZE", "PATH"], &rows);
+    table::print(["ID", "SIZE", "PATH"], &rows);
 }
 
 /// The contents of a card, such as `2 videos, 1 image sequence and 1 other file`.
@@ -418,7 +323,7 @@ pub(super) fn counts(videos: u64, shots: u64, others: u64) -> String {
     format!("{videos}{shots} and {others}")
 }
 
-/// `None` for a card without videos, and from older nodes.
+/// `None` for a card without videos.
 pub(super) fn progress_line(card: &Card) -> Option<String> {
     card_line(card.progress.as_ref()?)
 }
@@ -452,11 +357,10 @@ async fn archive(
     shared: &Shared,
     client: &Client,
     contents: &CardContents,
-    args: &CardArgs,
-    file: &Path,
+    args: &DownloadArgs,
     missing: &mut Missing,
 ) -> Result<(), Error> {
-    let card = &contents.card;
+    let (card, file) = (&contents.card, args.output.as_path());
     let mut from = format!("/cards/{}/archive", card.id);
     let (mut count, mut size_bytes) = (card.videos + card.other_files, card.size_bytes);
     if let Some(folder) = &args.folder {

@@ -135,9 +135,7 @@ pub(super) fn summary(listed: &Listed, planned: &Planned, folder: &Folder) -> St
         .filter(|(count, ..)| *count > 0)
         .map(|(count, noun, state)| format!("{}{state}", table::count(count as u64, noun)))
         .collect();
-    if !planned.is_local {
-        parts.push(format!("into {}", plan.destination));
-    }
+    parts.push(format!("into {}", plan.destination));
     table::printable(&format!(
         "{}: {}",
         title(listed).display(),

@@ -38,8 +38,6 @@ pub(super) struct Item {
     /// The project of its plan, which can have followed a shot. `None` for the library.
     pub(super) project: Option<ProjectId>,
     pub(super) intake: Option<Box<Intake>>,
-    /// Whether the cluster acts on the intake. Otherwise [`super::legacy`] makes up for it.
-    pub(super) uses_intake: bool,
     /// Expected hash from a checksum file.
     pub(super) checksum: Option<ChecksumEntry>,
     /// Whether the file is only stored and not rendered, such as a sidecar.
@@ -82,10 +80,6 @@ impl Item {
     pub(super) fn is_grade_for_node(&self) -> bool {
         self.grading == Grading::Node && self.role == Some(IngestRole::Grade)
     }
-
-    pub(super) fn card_path(&self) -> Option<&str> {
-        Some(self.location.as_ref()?.path.as_str())
-    }
 }
 
 /// Why a file or folder is not uploaded.
@@ -120,8 +114,6 @@ pub(super) struct Folder {
     /// `None` for named files, and for a folder that has only image sequences.
     pub(super) card: Option<CardId>,
     pub(super) is_camera_card: bool,
-    /// Whether a node has recorded its manifest and its empty files.
-    pub(super) is_prepared: bool,
     pub(super) name: String,
     pub(super) items: Vec<Item>,
     /// Empty files.
@@ -149,7 +141,6 @@ impl Folder {
         let mut folder = Self {
             card: plan.card.as_ref().map(|card| card.id),
             is_camera_card: plan.camera_cards.iter().any(String::is_empty),
-            is_prepared: !planned.is_local,
             name: listed.listing.name.clone().unwrap_or_default(),
             warnings: listed.findings.warnings.clone(),
             checksum_gaps: listed.findings.gaps.clone(),
@@ -281,17 +272,16 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
         duplicate_key: finds_duplicates.then(|| (folded(split(&entry.path).1), entry.size_bytes)),
         project: Some(plan.project).filter(|id| *id != ProjectId::LIBRARY),
         intake: intake.cloned().map(Box::new),
-        uses_intake: plan.uses_intake,
         checksum: listed.checksums.checksum(Path::new(&entry.path)),
         is_shot_audio: file.role == IngestRole::ShotAudio,
         role: Some(file.role),
-        grading: Grading::of(choices, listed, plan),
+        grading: Grading::of(choices, listed),
         stored: file.video.filter(|_| file.action == IngestAction::Stored),
         hash: entry.blake3.filter(|hash| *hash != ingest_plan::UNREADABLE),
         ..Item::single(listed.paths[index].clone())
     };
 
-    if let Some(card) = plan.card.as_ref().filter(|_| !file.is_off_card) {
+    if let Some(card) = &plan.card {
         item.size_bytes = Some(entry.size_bytes);
         item.card = Some(card.id);
         item.is_kept = !matches!(file.role, IngestRole::Media | IngestRole::ShotAudio);
@@ -299,8 +289,7 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
             card: id_of_key(&card.key),
             name: card.name.clone(),
             path: entry.path.clone(),
-            // A local plan doesn't count the files that the card already has.
-            files: (!planned.is_local).then_some(card.files),
+            files: Some(card.files),
             expected: None,
         });
     }

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use api_types::library::video::{Video, VideoStatus};
-use api_types::upload::ingest::IngestPlan;
 use media::interchange::read::Place;
 use media::interchange::read::grades::{Grades, shot_names};
 use protocol::grade::Cdl;
@@ -37,10 +36,10 @@ pub(crate) enum Grading {
 }
 
 impl Grading {
-    pub(super) fn of(choices: &Choices<'_>, listed: &Listed, plan: &IngestPlan) -> Self {
+    pub(super) fn of(choices: &Choices<'_>, listed: &Listed) -> Self {
         if !choices.allows(Detect::GRADES) {
             Self::Off
-        } else if listed.is_folder() && plan.uses_intake {
+        } else if listed.is_folder() {
             Self::Node
         } else {
             Self::Client

@@ -17,7 +17,6 @@ use protocol::upload::card::{self, check_path};
 
 use super::choices::Choices;
 use super::sequence::find::{self, Shot, folder_name};
-use super::source_folder::is_wav;
 use crate::{Error, Kind};
 
 /// How the user selected the files of a listing.
@@ -190,7 +189,11 @@ fn of_named(
 ) -> Vec<Listed> {
     let mut all = Vec::new();
     if are_frames {
-        let audio: Vec<PathBuf> = files.iter().filter(|path| is_wav(path)).cloned().collect();
+        let audio: Vec<PathBuf> = files
+            .iter()
+            .filter(|path| find::is_wav(path))
+            .cloned()
+            .collect();
         let names = files.iter().filter_map(|path| path.file_name()?.to_str());
         let sequences = group(&folder_name(dir), names, &[], Arrival::Live).sequences;
         for sequence in sequences {

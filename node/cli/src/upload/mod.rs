@@ -14,7 +14,6 @@ mod folder;
 pub mod found;
 mod grade;
 mod known_nodes;
-mod legacy;
 pub(crate) mod link;
 mod listing;
 mod local_admin;
@@ -47,7 +46,7 @@ use futures::{FutureExt, StreamExt};
 use known_nodes::KnownNodes;
 use node_base::checksum_files;
 use node_base::runtime::blocking;
-use node_base::upload_client::{self, Finished, Source};
+use node_base::upload_client::{self, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::fields::Fields;
@@ -58,7 +57,7 @@ use protocol::upload::{Detect, FileKey};
 use reqwest::Method;
 use sequence::{SequenceOptions, Sequences};
 use serde_json::json;
-use tokio::sync::{Mutex, OnceCell, OwnedMutexGuard, Semaphore};
+use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
 use wait::Waiter;
 
 use super::client::{Client, SIGN_IN_HINT};
@@ -220,11 +219,6 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     drop(running);
-    for folder in folders.iter().filter(|folder| !folder.is_prepared) {
-        if let Err(error) = send::empty(statuses, &folder.empty, secret, project).await {
-            failures.report(&bars, Path::new(&folder.name), &error, folder.empty.len());
-        }
-    }
     bars.finish();
 
     // The grade files have arrived, and the frames haven't, so these are rendered only once.
@@ -236,10 +230,6 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     }
 
     if sequences.count() > 0 {
-        Box::pin(legacy::source_folder::add_on_cards(
-            &api, &bars, args, &stored,
-        ))
-        .await;
         Box::pin(sequences.settle(&bars)).await;
     }
     let mut shots = Vec::new();
@@ -390,11 +380,7 @@ fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>) {
     if let Some(line) = card.and_then(cards::progress_line) {
         bars.detail(&line);
     }
-    if folder.shots.iter().any(|shot| shot.intake.is_none()) {
-        bars.say(
-            "The image sequences are stored separately, so the folder is listed as incomplete.",
-        );
-    } else if let Some(card) = card.filter(|_| !bars.is_json()) {
+    if let Some(card) = card.filter(|_| !bars.is_json()) {
         bars.say(&cards::erase_advice(card));
     }
 }
@@ -438,7 +424,7 @@ fn report_card(bars: &Bars, folder: &Folder, id: CardId, card: Option<&Card>) {
         "system_files": system_files(folder),
     });
 
-    let name = if folder.is_camera_card || !table::is_terminal() {
+    let name = if folder.is_camera_card {
         format!("{} as card {id}", folder.name)
     } else {
         format!("the folder {}", folder.name)
@@ -458,8 +444,6 @@ struct Turns {
     keys: Mutex<BTreeMap<FileKey, Weak<Mutex<()>>>>,
     waiter: Waiter,
     clients: Clients,
-    /// Records the folders of videos; `None` if the cluster doesn't store them.
-    folder_client: OnceCell<Option<Arc<Client>>>,
 }
 
 impl Turns {
@@ -469,7 +453,6 @@ impl Turns {
             keys: Mutex::default(),
             waiter: Waiter::new(),
             clients: Clients::default(),
-            folder_client: OnceCell::new(),
         }
     }
 
@@ -511,30 +494,25 @@ async fn one(
     let source = open(item, login::token(shared), project).await?;
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
-    let can_fork = item.is_shot_audio && item.uses_intake;
     let result = if let Some(finished) = item.finished() {
         send::nothing(statuses, finished).await
     } else {
         let _only_sender = turns.lock_key(source.key()).await;
         let source = Arc::clone(&source);
-        send::send_or_fork(statuses, source, &progress, item.expected, can_fork).await
+        send::send_or_fork(
+            statuses,
+            source,
+            &progress,
+            item.expected,
+            item.is_shot_audio,
+        )
+        .await
     };
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);
     let (video, is_new) = (finished.video, finished.was_sent && !finished.was_there);
     let fields = send::uploaded_event(item, source.size_bytes(), &finished, &node);
     progress.event("uploaded", fields);
-    let is_pending = finished
-        .storage
-        .as_ref()
-        .is_some_and(|it| it.waiting_to_sync);
-    let lacks_folder = !item.uses_intake && item.location.is_none() && !is_pending;
-    if lacks_folder
-        && source_folder::is_wav(path)
-        && let Ok(client) = turns.clients.near(shared, &node).await
-    {
-        Box::pin(legacy::source_folder::add(&client, bars, args, path, video)).await;
-    }
     // The versions of a shot share their audio, which keeps the fields of the first.
     let is_shared = item.is_shot_audio && finished.was_there;
     if (!args.fields.is_empty() || args.first_frame.is_some()) && !is_kept && !is_shared {
@@ -558,23 +536,11 @@ async fn one(
         };
         progress.notice(&format!("{} {how} as video {video}", path.display()));
     }
-    report_storage(&progress, &finished);
+    if let Some(storage) = &finished.storage {
+        progress.notice(&storage.describe());
+    }
     // The next file is sent while this one renders.
     drop((turn, source));
-    if lacks_folder && legacy::source_folder::is_video(path) {
-        let connect = async {
-            let client = turns.clients.near(shared, &node).await.ok()?;
-            let is_supported = Box::pin(source_folder::is_supported(&client)).await;
-            is_supported.then_some(client)
-        };
-        let client = turns.folder_client.get_or_init(|| connect).await;
-        if let Some(client) = client {
-            Box::pin(legacy::source_folder::record(
-                client, bars, args, path, video,
-            ))
-            .await;
-        }
-    }
     if args.wait {
         let client = turns.clients.near(shared, &node).await?;
         Box::pin(turns.waiter.until_ready(&client, bars, path, video)).await?;
@@ -616,15 +582,6 @@ async fn patch(client: &Client, path: &str, body: &impl serde::Serialize) -> Res
             }
             result => return result,
         }
-    }
-}
-
-/// Says where a file is stored. Piped output stays as released, unless the file is waiting to sync.
-fn report_storage(progress: &Progress, finished: &Finished) {
-    match &finished.storage {
-        Some(storage) if storage.waiting_to_sync => progress.notice(&storage.describe()),
-        Some(storage) => progress.detail(&storage.describe()),
-        None => {}
     }
 }
 

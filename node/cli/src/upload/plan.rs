@@ -29,8 +29,6 @@ pub(super) struct Planned {
     /// With the samples and hashes that the plan asked for.
     pub(super) request: IngestRequest,
     pub(super) plan: IngestPlan,
-    /// Whether the CLI made the plan, which then knows nothing of the library.
-    pub(super) is_local: bool,
 }
 
 /// Whether a request for a plan changes anything.
@@ -72,11 +70,7 @@ pub(super) async fn fetch(
             return Err(invalid());
         }
         if plan.is_final {
-            return Ok(Planned {
-                request,
-                plan,
-                is_local: false,
-            });
+            return Ok(Planned { request, plan });
         }
 
         Box::pin(add_hashes(bars, choices, listed, &plan, &mut request)).await;
@@ -127,40 +121,21 @@ fn is_temporary(error: &Error) -> bool {
     matches!(error.kind(), Kind::Unreachable | Kind::Failed)
 }
 
-/// Plans without the node, which responded with `error`. The upload itself reports a refusal.
+/// Plans single files without the node, which responded with `error`. Another node may take them, or
+/// else the upload itself reports the refusal. Only a node can identify a card or create a folder.
 pub(super) fn fall_back(
     listed: &Listed,
     request: IngestRequest,
     error: Error,
     is_dry_run: bool,
 ) -> Result<Planned, Error> {
-    // This comes first, so that a folder with too many files has the same error with every node.
-    let mut planned = local(listed, request)?;
-    let has_destination = !planned.request.options.into_path.is_empty();
-    let is_older = match error.code() {
-        "project_not_found" | "folder_not_found" => false,
-        "method_not_allowed" => true,
-        _ => error.kind() == Kind::NotFound,
-    };
+    // This comes first, because its error for a folder with too many files has a hint.
+    let planned = local(listed, request)?;
 
-    if is_older && has_destination {
-        let message = "--into needs folders, but the node runs an older version";
-        return Err(Error::new(Kind::Refused, message).hint("upgrade the cluster"));
-    }
-    if !is_older && (is_dry_run || has_destination || error.kind() == Kind::Usage) {
+    let needs_node =
+        is_dry_run || listed.is_folder() || !planned.request.options.into_path.is_empty();
+    if needs_node || error.kind() == Kind::Usage {
         return Err(error);
-    }
-
-    if is_dry_run {
-        let warning =
-            "The node runs an older version, so this plan doesn't show which files it already has.";
-        planned.plan.warnings.push(warning.to_owned());
-    } else if !is_older && listed.is_folder() && error.code().is_empty() {
-        // A response without a code comes from a proxy, so the upload itself can still succeed.
-        planned.plan.warnings.push(format!(
-            "The manifest of {} could not be recorded ({error}). Keep the folder unless this upload succeeds.",
-            listed.root.display()
-        ));
     }
     Ok(planned)
 }
@@ -169,7 +144,6 @@ pub(super) fn fall_back(
 pub(super) fn local(listed: &Listed, request: IngestRequest) -> Result<Planned, Error> {
     let root = listed.root.display();
     let plan = Draft::new(&request.listing, &request.options, Mode::Upload).map(|mut draft| {
-        draft.take_shot_audio_off_card();
         draft.compare(&request.listing, &NoLibrary);
         draft.plan
     });
@@ -183,13 +157,8 @@ pub(super) fn local(listed: &Listed, request: IngestRequest) -> Result<Planned, 
         }
     })?;
 
-    plan.uses_intake = false;
     plan.project = request.project.unwrap_or(plan.project);
-    Ok(Planned {
-        request,
-        plan,
-        is_local: true,
-    })
+    Ok(Planned { request, plan })
 }
 
 /// The error for a plan that doesn't fit its listing.

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use protocol::upload::Detect;
 
 use super::choices::Choices;
+use super::dry_run;
 use super::events::ExpectedVideo;
 use super::folder::{Folder, Item};
 use super::listing::{self, Listed, Scope};
 use super::plan::{self, Step};
 use super::sequence::Sequences;
-use super::{dry_run, legacy};
 use crate::Error;
 use crate::client::Client;
 use crate::progress::Bars;
@@ -54,15 +54,10 @@ pub(super) async fn all(
     for item in loose {
         if item.is_shot_audio {
             let is_named = positions.contains_key(&item.path);
-            let is_needed = match sequences.beside(&item.path) {
-                // `--frames` has excluded its shot.
-                None => is_named,
-                Some(_) if item.stored.is_some() => is_named || args.verify || args.wait_safe,
-                Some(_) if item.uses_intake => true,
-                Some(shot) => {
-                    Box::pin(legacy::audio::is_new(client, bars, args, &item.path, shot)).await
-                }
-            };
+            // Without a shot, `--frames` has excluded it.
+            let has_shot = sequences.has_shot_beside(&item.path);
+            let is_needed =
+                is_named || (has_shot && (item.stored.is_none() || args.verify || args.wait_safe));
             if !is_needed {
                 continue;
             }
@@ -127,7 +122,7 @@ async fn one(
     }
 
     let planned = fetch(request, Step::Prepare).await?;
-    let mut folder = Folder::new(choices, listed, &planned)?;
+    let folder = Folder::new(choices, listed, &planned)?;
     if shot_count == 0 {
         // The site may have reconnected, or a newer node may recognise more shots than this CLI.
         Box::pin(sequences.open_all(&folder.shots, true, bars)).await?;
@@ -135,16 +130,7 @@ async fn one(
         return Err(plan::unstable());
     }
 
-    if planned.is_local && folder.card.is_some() {
-        Box::pin(legacy::identify::identify(
-            client,
-            bars,
-            choices,
-            listed,
-            &mut folder,
-        ))
-        .await?;
-    } else if listed.is_folder() {
+    if listed.is_folder() {
         bars.detail(&dry_run::summary(listed, &planned, &folder));
     }
     Ok(folder)

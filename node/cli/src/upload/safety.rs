@@ -13,7 +13,6 @@ use serde_json::json;
 use super::folder::Folder;
 use super::{Args, RetryTimer};
 use crate::client::Client;
-use crate::cluster::findings;
 use crate::progress::Bars;
 use crate::{Error, Kind, table};
 
@@ -36,10 +35,8 @@ const TOO_FEW_COPIES: &str = "keep the files, and add a node or a backup policy;
 /// The part of a video that says whether it is safe.
 #[derive(Debug, Deserialize)]
 struct Polled {
-    /// `None` from older nodes, and until the polled node knows that the upload is complete.
+    /// `None` until the polled node knows that the upload is complete.
     original: Option<OriginalSafety>,
-    /// `None` from older nodes.
-    waiting_to_sync: Option<bool>,
     in_place: Option<IgnoredAny>,
     sequence: Option<PolledSequence>,
 }
@@ -67,12 +64,6 @@ impl Polled {
 
     /// Why the file at `path` is not safe yet; `None` once it is. Fails if waiting can't help.
     fn waiting_for(self, path: &Path, awaits_backup: bool) -> Result<Option<String>, Error> {
-        if self.waiting_to_sync.is_none() {
-            let message = "the upload is complete, but the node runs an older version that can't report whether files have their required copies";
-            return Err(
-                Error::new(Kind::Failed, message).hint("upgrade the node to use --wait-safe")
-            );
-        }
         let is_only_in_place = self.is_only_in_place();
         let Some(original) = self.original.filter(|_| !is_only_in_place) else {
             return Ok(Some(
@@ -176,10 +167,7 @@ pub(super) async fn final_card(
 
     loop {
         // A failed poll keeps the last status, so that it can't pass for a finished verification.
-        let polled = client.fetch::<Card>(&path, &[]).await.ok();
-        card = polled
-            .filter(|card| !card.safety_detail.is_empty())
-            .or(card);
+        card = client.fetch::<Card>(&path, &[]).await.ok().or(card);
 
         let is_final =
             check(folder, card.as_ref()).is_ok() || card.as_ref().is_some_and(has_too_few_copies);
@@ -283,11 +271,12 @@ fn backup_time(files: &[(&Path, VideoId)]) -> Duration {
 
 /// Fails if the node was removed from its cluster, because its own copies then don't count.
 async fn check_member(client: &Client, path: &Path) -> Result<(), Error> {
-    let Some(why) = findings::rejection(client).await else {
+    let readiness = client.readiness().await.unwrap_or_default();
+    let Some(why) = readiness.rejection() else {
         return Ok(());
     };
     let message = format!("{} can't get its required copies", path.display());
-    let error = Error::new(Kind::Refused, message).hint(table::printable(&why));
+    let error = Error::new(Kind::Refused, message).hint(table::printable(why));
     Err(error.hint("keep the files, and upload them to another node"))
 }
 
@@ -330,7 +319,7 @@ mod tests {
     }
 
     fn video(state: &str) -> serde_json::Value {
-        json!({ "waiting_to_sync": false, "original": {
+        json!({  "original": {
             "state": state, "required_copies": 2, "available_copies": 1, "missing_sites": [],
             "detail": "It has 1 of 2 copies.",
         }})
@@ -342,7 +331,7 @@ mod tests {
         let reason = |state| waiting_for(video(state)).unwrap().unwrap();
         assert_eq!(reason("at_risk"), "It has 1 of 2 copies.");
         assert!(reason("unreachable").ends_with("run the command again."));
-        let unfinished = json!({ "waiting_to_sync": false, "original": null });
+        let unfinished = json!({  "original": null });
         assert!(waiting_for(unfinished).unwrap().is_some());
         assert_eq!(waiting_for(video("lost")).unwrap_err().kind(), Kind::Failed);
     }
@@ -387,11 +376,5 @@ mod tests {
         let mut video = video("safe");
         video["original"]["is_backup_pending"] = json!(true);
         assert!(waiting_for(video).unwrap().is_some());
-    }
-
-    #[test]
-    fn an_older_node_is_an_error_instead_of_an_endless_wait() {
-        let error = waiting_for(json!({ "status": "ready" })).unwrap_err();
-        assert!(error.to_string().contains("older version"));
     }
 }

@@ -12,7 +12,6 @@ use tempfile::TempDir;
 use super::choices::{Choices, parse_into};
 use super::events::ExpectedVideo;
 use super::folder::{Folder, Item};
-use super::legacy::identify::count_files;
 use super::{Args, dry_run, listing, plan, prepare};
 use crate::{Error, Kind};
 
@@ -43,7 +42,7 @@ fn parse(root: &Path, paths: &[&str], options: &str) -> Args {
     Line::try_parse_from(words).unwrap().args
 }
 
-const fn script(args: &Args) -> Choices<'_> {
+const fn choices(args: &Args) -> Choices<'_> {
     Choices {
         args,
         project: None,
@@ -52,7 +51,7 @@ const fn script(args: &Args) -> Choices<'_> {
 
 async fn plan_all(root: &Path, paths: &[&str], options: &str) -> Vec<Folder> {
     let args = parse(root, paths, options);
-    let choices = script(&args);
+    let choices = choices(&args);
 
     let mut folders = Vec::new();
     for listed in listing::list(&choices).await.unwrap().listed {
@@ -63,7 +62,11 @@ async fn plan_all(root: &Path, paths: &[&str], options: &str) -> Vec<Folder> {
 }
 
 fn card_paths(folder: &Folder) -> Vec<&str> {
-    folder.items.iter().filter_map(Item::card_path).collect()
+    folder
+        .items
+        .iter()
+        .filter_map(|item| Some(item.location.as_ref()?.path.as_str()))
+        .collect()
 }
 
 #[tokio::test]
@@ -75,7 +78,7 @@ async fn every_file_is_uploaded_or_reported() {
     fs::write(root.join("EMPTY.TXT"), "").unwrap();
     std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
 
-    let mut folder = plan_all(root, &["taken/.."], "").await.remove(0);
+    let folder = plan_all(root, &["taken/.."], "").await.remove(0);
     assert!(folder.name.starts_with("shoot"));
     assert_eq!(card_paths(&folder), uploaded);
     assert_eq!(folder.empty[0].path, "EMPTY.TXT");
@@ -84,8 +87,7 @@ async fn every_file_is_uploaded_or_reported() {
     assert_eq!(reasons, ["hidden", "symlink"]);
 
     // The hidden folder counts as a missing file, but the symbolic link holds no data.
-    assert_eq!(count_files(&mut folder, &[]), 5);
-    assert_eq!(count_files(&mut folder, &["a.mov.tmp", "erased.mov"]), 6);
+    assert_eq!(folder.empty[0].files, Some(5));
 }
 
 #[tokio::test]
@@ -134,7 +136,7 @@ async fn files_with_the_same_name_and_size_can_become_one_video() {
 async fn a_duplicate_that_must_be_sent_expects_the_existing_video() {
     let dir = tree(&["a.mov"]);
     let args = parse(dir.path(), &["a.mov"], "--detect all");
-    let choices = script(&args);
+    let choices = choices(&args);
     let listed = listing::list(&choices).await.unwrap().listed.remove(0);
     let mut planned = plan::local(&listed, choices.request(&listed)).unwrap();
     let video: VideoId = "01a2c3be-5d9f-71e3-87a3-872e938b9ea1".parse().unwrap();
@@ -152,14 +154,12 @@ async fn a_camera_card_hides_only_its_own_frames() {
     let dir = tree(&[on_card, "v1/a.1001.exr", "v1/a.1002.exr"]);
 
     for options in ["", "--sequences", "--detect none --fps 24"] {
-        let mut folder = plan_all(dir.path(), &[""], options).await.remove(0);
+        let folder = plan_all(dir.path(), &[""], options).await.remove(0);
         assert_eq!(card_paths(&folder), [on_card]);
         assert_eq!(
             folder.shots[0].shot.path(),
             dir.path().join("v1/a.####.exr")
         );
-        // Below format level 5, a card without its frames is never complete.
-        assert_eq!(count_files(&mut folder, &[]), 2);
     }
 
     let folder = plan_all(dir.path(), &[""], "--no-sequences")
@@ -195,7 +195,7 @@ async fn a_pattern_sends_its_new_frames_and_its_own_audio() {
         &["a.####.exr"],
         "--frames 1002-1003 --into Day/",
     );
-    let choices = script(&args);
+    let choices = choices(&args);
     let listed = listing::list(&choices).await.unwrap().listed.remove(0);
     let mut planned = plan::local(&listed, choices.request(&listed)).unwrap();
     assert_eq!(planned.request.options.detect, Detect::ALL);
@@ -213,7 +213,9 @@ async fn a_pattern_sends_its_new_frames_and_its_own_audio() {
     let root = dir.path().display();
     assert_eq!(
         dry_run::summary(&listed, &planned, &folder),
-        format!("{root}/a.####.exr: 1 shot, 2 files to send, 1 file already here")
+        format!(
+            "{root}/a.####.exr: 1 shot, 2 files to send, 1 file already here, into Library/Day"
+        )
     );
     assert_eq!(
         dry_run::lines(&folder),
@@ -225,20 +227,19 @@ async fn a_pattern_sends_its_new_frames_and_its_own_audio() {
 }
 
 #[tokio::test]
-async fn the_cli_plans_for_an_older_node_but_never_ignores_a_destination() {
+async fn the_cli_plans_only_single_files_without_the_node() {
     let dir = tree(&["a.mov"]);
 
-    for (options, kind, expected) in [
-        ("", Kind::NotFound, None),
-        ("", Kind::Refused, None),
-        ("", Kind::Usage, Some(Kind::Usage)),
-        ("--dry-run", Kind::NotFound, None),
-        ("--dry-run", Kind::Refused, Some(Kind::Refused)),
-        ("--into Day", Kind::NotFound, Some(Kind::Refused)),
-        ("--into Day", Kind::Refused, Some(Kind::Refused)),
+    for (path, options, kind, expected) in [
+        ("a.mov", "", Kind::Unreachable, None),
+        ("a.mov", "", Kind::Refused, None),
+        ("a.mov", "", Kind::Usage, Some(Kind::Usage)),
+        ("a.mov", "--dry-run", Kind::Refused, Some(Kind::Refused)),
+        ("a.mov", "--into Day", Kind::Refused, Some(Kind::Refused)),
+        ("", "", Kind::Refused, Some(Kind::Refused)),
     ] {
-        let args = parse(dir.path(), &["a.mov"], options);
-        let choices = script(&args);
+        let args = parse(dir.path(), &[path], options);
+        let choices = choices(&args);
         let listed = listing::list(&choices).await.unwrap().listed.remove(0);
 
         let request = choices.request(&listed);

@@ -57,7 +57,7 @@ pub(super) async fn to_send(
 
 /// Includes the copies in archives, because they count towards safety.
 async fn verify(client: &Client, videos: &[VideoId]) -> Result<Verification, Error> {
-    let mut request = VerifyOriginals {
+    let request = VerifyOriginals {
         selection: Some(OriginalSelection {
             videos: videos.to_vec(),
             ..OriginalSelection::default()
@@ -66,14 +66,7 @@ async fn verify(client: &Client, videos: &[VideoId]) -> Result<Verification, Err
         ..VerifyOriginals::default()
     };
 
-    let started = match start(client, &request).await {
-        // Older nodes name the field that they don't know.
-        Err(error) if error.to_string().contains("check_archives") => {
-            request.check_archives = false;
-            start(client, &request).await?
-        }
-        started => started?,
-    };
+    let started = start(client, &request).await?;
     wait(client, started, false).await
 }
 

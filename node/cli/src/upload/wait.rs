@@ -64,7 +64,7 @@ impl Waiter {
                 progress.notice(&format!("{} is stored as document {id}", path.display()));
                 Ok(())
             }
-            // A photo stays a card file if it was stored below format level 3.
+            // A photo stays a card file if an earlier release has stored it.
             None if video.status == VideoStatus::Kept => Ok(()),
             None => {
                 let part = if video.id == id { "" } else { "part of " };
@@ -153,7 +153,7 @@ pub(super) async fn show_cards(client: &Client, bars: &Bars, folders: &[Folder],
 
     loop {
         for (id, name, status) in &cards {
-            // The card may have no file yet, and older nodes don't report progress.
+            // The card may have no file yet.
             let path = format!("/cards/{id}/progress");
             let progress = client.fetch::<CardProgress>(&path, &[]).await.ok();
             if let Some(line) = progress.as_ref().and_then(card_line) {

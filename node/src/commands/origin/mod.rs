@@ -3,7 +3,6 @@
 
 mod relocate;
 
-use std::io::IsTerminal as _;
 use std::time::Duration;
 
 use api_types::cluster::origin::{BeginSweep, Sweep, Sweeps};
@@ -156,9 +155,7 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
     println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
     if let Some(remedy) = &step.remedy {
         println!("  {:<27} hint: {remedy}", "");
-        if std::io::stdout().is_terminal()
-            && let Some(pointer) = node_cli::manual::pointer(remedy)
-        {
+        if let Some(pointer) = node_cli::manual::pointer(remedy) {
             println!("  {:<27} {pointer}", "");
         }
     }

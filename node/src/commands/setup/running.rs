@@ -1,6 +1,5 @@
 //! The steps of `reelmesh setup` that use the running node, through its local socket.
 
-use std::io::IsTerminal as _;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
@@ -11,12 +10,10 @@ use api_types::cluster::{CreateToken, JoinToken};
 use node_base::authority::https;
 use node_base::config::{Config, Node, Role};
 use node_cli::client::Client;
-use node_cli::cluster::findings::is_rejection;
 use node_cli::{Error, Shared};
 use node_cluster::membership::config_file;
 use protocol::cluster::join::Token;
 use protocol::name::folded;
-use serde::Deserialize;
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -26,12 +23,6 @@ use super::{failed, file, plan, print, say};
 const POLL_EVERY: Duration = Duration::from_millis(250);
 const READY_WITHIN: Duration = Duration::from_secs(90);
 const TOKEN_VALID_S: u64 = 3600;
-
-/// Response of `/readyz`.
-#[derive(Debug, Deserialize)]
-struct Readiness {
-    reasons: Vec<String>,
-}
 
 /// Waits for the node, and prints the next steps. `admin` is empty on a node that has joined.
 pub(super) async fn finish(
@@ -73,13 +64,8 @@ pub(super) async fn finish(
         let sha256 = https::fingerprint(&pem).map_err(|error| failed(error.to_string()))?;
         let ca_url = format!("{url}/api/v1/https-ca.crt");
         let profile_url = format!("{url}/api/v1/https-ca.mobileconfig");
-        let profile = if std::io::stdout().is_terminal() {
-            format!("\n  For iPhones and iPads: {profile_url}")
-        } else {
-            String::new()
-        };
         let text = format!(
-            "\nUsers' computers must trust this CA certificate:\n  {ca_url}{profile}\n  SHA-256: {sha256}"
+            "\nUsers' computers must trust this CA certificate:\n  {ca_url}\n  For iPhones and iPads: {profile_url}\n  SHA-256: {sha256}"
         );
         print(
             shared,
@@ -123,15 +109,15 @@ pub(super) async fn report(
     token: Option<&Token>,
 ) -> Result<(), Error> {
     let client = client(shared, node)?;
-    let readiness = client.readiness::<Readiness>().await;
-    let reasons = readiness.map(|ready| ready.reasons);
+    let readiness = client.readiness().await;
     let name = &node.name;
 
-    if let Some(why) = reasons.iter().flatten().find(|why| is_rejection(why)) {
+    if let Some(why) = readiness.as_ref().and_then(|node| node.rejection()) {
         return Err(failed(format!(
             "{name} is not a member, and nothing was changed. {why}"
         )));
     }
+    let reasons = readiness.map(|node| node.reasons);
     // A stopped node can't report its removal, but only an unused token fetches the file.
     if let Some(token) = token
         && reasons.as_ref().is_none_or(|reasons| !reasons.is_empty())
@@ -248,7 +234,7 @@ async fn check_ready(shared: &Shared, host: &Host, node: &Node) -> Result<Option
 
 async fn ready_client(shared: &Shared, node: &Node) -> Result<Client, Error> {
     let client = client(shared, node)?;
-    let readiness = client.readiness::<Readiness>().await;
+    let readiness = client.readiness().await;
 
     match readiness {
         Some(ready) if ready.reasons.is_empty() => Ok(client),

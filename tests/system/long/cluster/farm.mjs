@@ -19,7 +19,11 @@ import { TestCluster, TestNode } from "../../../support/node.mjs";
 import { run } from "../../../support/process.mjs";
 import { until } from "../../../support/wait.mjs";
 
-const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N] [--seconds N]", { workers: 6, films: 4, seconds: 40 });
+const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N] [--seconds N]", {
+  workers: 6,
+  films: 4,
+  seconds: 40,
+});
 
 // The voters render at another time of the day, so that all work is left to the workers.
 const hour = (later) => `${String((new Date().getUTCHours() + later) % 24).padStart(2, "0")}:00`;
@@ -39,7 +43,7 @@ for (let number = 1; number <= given.workers; number += 1) {
 }
 cluster.configure();
 for (const worker of workers) {
-  const token = await cluster.run("token", "create", "--role", "worker", "--to", voters[0].url);
+  const token = await cluster.run("token", "create", "--role", "worker", "--server", voters[0].url);
   await worker.start({ REELMESH_JOIN_TOKEN: token });
 }
 assert.match(await cluster.apply(), /matches the file/);
@@ -64,7 +68,7 @@ const upload = async (seconds) => {
   const sound = ["-f", "lavfi", "-i", `sine=d=${seconds}`];
   const coded = ["-c:v", "libx264", "-preset", "ultrafast", "-g", "50", "-pix_fmt", "yuv420p", "-c:a", "aac"];
   await run("ffmpeg", ["-v", "error", "-y", "-f", "lavfi", "-i", picture, ...sound, ...coded, film]);
-  const said = await cluster.run("upload", "--json", "--to", voters.at(-1).url, film);
+  const said = await cluster.run("upload", "--json", "--server", voters.at(-1).url, film);
   return JSON.parse(said.split("\n").at(-1)).video;
 };
 const jobs = async (video) => (await api(`jobs?video=${video}&limit=200`)).items;
@@ -79,7 +83,7 @@ const placed = async () => {
   const pieces = async () => (await jobs(video)).filter(({ kind }) => kind.startsWith("piece"));
   await until("the urgent film is planned", async () => (await pieces()).length > 0, 60);
   const [{ id }] = await pieces();
-  await cluster.run("jobs", "priority", id, "high", "--to", voters.at(-1).url);
+  await cluster.run("jobs", "priority", id, "high", "--server", voters.at(-1).url);
   const began = Date.now();
   await until("it has a place", async () => (await pieces()).some(({ node }) => node), 60);
   return { video, ms: Date.now() - began };
@@ -95,11 +99,17 @@ await lost.kill();
 const after = await placed();
 for (const video of [...films, before.video, after.video]) await until("a film is ready", isReady(video), 1200);
 const used = new Set((await Promise.all(films.map(jobs))).flat().map(({ node }) => node));
-assert.ok(workers.every(({ name }) => used.has(name)), `all workers took a part: ${[...used]}`);
+assert.ok(
+  workers.every(({ name }) => used.has(name)),
+  `all workers took a part: ${[...used]}`,
+);
 // A worker leaves like any other node.
 const gone = workers.pop();
-for (const words of [["drain", gone.name], ["remove", gone.name]])
-  await cluster.run("nodes", ...words, "--to", voters.at(-1).url);
+for (const words of [
+  ["drain", gone.name],
+  ["remove", gone.name],
+])
+  await cluster.run("nodes", ...words, "--server", voters.at(-1).url);
 assert.ok(!(await nodes()).some(({ name }) => name === gone.name));
 console.log(
   `farm-test: ${given.workers} workers without a copy rendered ${count} films; an urgent one had a place after ${before.ms} ms, and after ${after.ms} ms when the leader had just died`,

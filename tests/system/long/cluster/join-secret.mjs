@@ -52,7 +52,7 @@ for (const order of ["acb", "bac", "bca", "cab", "cba"]) await (await form(order
 
 const cluster = await form("abc");
 const [a, b, c] = cluster.nodes;
-const apply = (...options) => cluster.run("apply", "--no-wait", "--to", b.url, cluster.config, ...options);
+const apply = (...options) => cluster.run("apply", "--no-wait", "--server", b.url, cluster.config, ...options);
 const derive = (role) => cluster.run("cluster", "secret", "--role", role, "--from", secretFile(b));
 
 console.log("a secret from before a rotation is refused");
@@ -91,7 +91,7 @@ await a.kill();
 
 console.log("a removed name stays closed after `apply`");
 assert.match(await apply("--readmit", "a"), /nodes rm a/);
-await cluster.run("nodes", "rm", "a", "--to", b.url);
+await cluster.run("nodes", "rm", "a", "--server", b.url);
 assert.match(await apply(), /--readmit a/);
 a.launch();
 await logs(a, "was removed");

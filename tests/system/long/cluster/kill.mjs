@@ -23,7 +23,12 @@ import { start } from "../../../support/process.mjs";
 import { pause } from "../../../support/wait.mjs";
 
 const usage = "kill.mjs PROGRAM [--kills N] [--seed N] [--seconds N] [--file FILE]...";
-const [{ kills, seed, seconds, file: given }, program] = readArguments(usage, { kills: 50, seed: 1, seconds: 4, file: [] });
+const [{ kills, seed, seconds, file: given }, program] = readArguments(usage, {
+  kills: 50,
+  seed: 1,
+  seconds: 4,
+  file: [],
+});
 
 // The times of the kills depend on the seed.
 const { random, between } = seeded(seed);
@@ -39,7 +44,7 @@ const complain = (text) => {
 // One client for each file; it may be killed, and is restarted until it succeeds.
 const clients = new Map();
 const startClient = (file) => {
-  const client = start(program, ["upload", "--json", "--to", url, file]);
+  const client = start(program, ["upload", "--json", "--server", url, file]);
   clients.set(file, client);
   client.on("exit", (code) => {
     if (clients.get(file) === client) clients.set(file, code === 0 ? "done" : null);

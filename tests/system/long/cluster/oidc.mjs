@@ -14,6 +14,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join, resolve } from "node:path";
+import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
+import { choosePassword } from "../../../../web/e2e/support/page.mjs";
 import { isOk } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
 import { TestNode } from "../../../support/node.mjs";
@@ -21,8 +23,6 @@ import { installPackages } from "../../../support/packages.mjs";
 import { freePort, run } from "../../../support/process.mjs";
 import { createSignedCertificate, startNginx } from "../../../support/proxy.mjs";
 import { until } from "../../../support/wait.mjs";
-import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
-import { choosePassword } from "../../../../web/e2e/support/page.mjs";
 
 const [, program = "target/debug/reelmesh"] = readArguments("oidc.mjs [PROGRAM]", {});
 const PASSWORD = "correct horse battery";
@@ -75,7 +75,13 @@ const provider = new Provider(issuer, {
   cookies: { keys: ["only for this test"] },
   findAccount: (_, id) => ({
     accountId: id,
-    claims: () => ({ sub: id, email: `${id}@studio.example`, email_verified: true, name: id.toUpperCase(), groups: GROUPS[id] }),
+    claims: () => ({
+      sub: id,
+      email: `${id}@studio.example`,
+      email_verified: true,
+      name: id.toUpperCase(),
+      groups: GROUPS[id],
+    }),
   }),
 });
 // It tells the node about a log-out, whose certificate only this test knows.
@@ -90,8 +96,8 @@ startNginx(
     location / { proxy_pass ${node.url}; } }`,
 );
 const cli = (...words) =>
-  execFileSync(node.program, [...words, "--to", node.url], { stdio: ["ignore", "pipe", "ignore"] }).toString();
-const link = new URL(cli("people", "add", "ana@studio.example", "--admin").trim());
+  execFileSync(node.program, [...words, "--server", node.url], { stdio: ["ignore", "pipe", "ignore"] }).toString();
+const link = new URL(cli("users", "add", "ana@studio.example", "--admin").trim());
 
 const browser = await openBrowser(["--ignore-certificate-errors"]);
 const open = async () => (await browser.newContext({ viewport: { width: 1280, height: 800 } })).newPage();
@@ -176,8 +182,13 @@ try {
     const other = join(node.folder, "other.toml");
     writeFileSync(other, readFileSync(node.config, "utf8").replace(from, to));
     const env = { ...process.env, SSL_CERT_FILE: authority };
-    const { stdout } = await run(node.program, ["doctor", "--config", other, "--node", "company"], { env }).catch((error) => error);
-    return stdout.split("\n").filter((line) => line.includes("oidc") || line.includes("sign in with")).join("\n");
+    const { stdout } = await run(node.program, ["doctor", "--config", other, "--node", "company"], { env }).catch(
+      (error) => error,
+    );
+    return stdout
+      .split("\n")
+      .filter((line) => line.includes("oidc") || line.includes("sign in with"))
+      .join("\n");
   };
   assert.match(await doctor("", ""), /users can sign in with/);
   assert.match(await doctor('client_id = "reelmesh"', 'client_id = "reel"'), /oidc\.client_id: /);

@@ -11,7 +11,7 @@
 // @covers node/storage/src/blob node/render/src/task crates/worker/src/input
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
@@ -80,7 +80,7 @@ const isReady = (video) => async () => {
   return status === "ready";
 };
 
-const { video } = JSON.parse((await cluster.run("upload", "--json", "--to", holder.url, film)).split("\n").at(-1));
+const { video } = JSON.parse((await cluster.run("upload", "--json", "--server", holder.url, film)).split("\n").at(-1));
 await until("the film is rendered", isReady(video), 3000);
 isOver = true;
 await watching;
@@ -88,7 +88,9 @@ await watching;
 const { items } = await api(`jobs?video=${video}&limit=200`);
 const pieces = items.filter(({ kind }) => kind.startsWith("piece"));
 const { generation, duration_frames: allFrames } = await api(`videos/${video}`);
-const lists = readdirSync(join(cluster.folder, "origin"), { recursive: true }).filter((name) => name.includes(generation));
+const lists = readdirSync(join(cluster.folder, "origin"), { recursive: true }).filter((name) =>
+  name.includes(generation),
+);
 /** Frames of a piece, as the list of its segments in the origin says. */
 const framesOf = ({ kind }) => {
   const name = lists.find((name) => name.includes(kind) && name.endsWith(".json"));
@@ -115,11 +117,14 @@ for (const { node, own, share, fetched } of shares) {
   );
   assert.ok(fetched <= sizeBytes * (share + BESIDE) + 2 * own * CHUNK, "no more than it renders, and a tenth");
 }
-assert.ok(shares.some(({ own }) => own > 0), "others took a part");
+assert.ok(
+  shares.some(({ own }) => own > 0),
+  "others took a part",
+);
 
 if (given.again === "yes") {
   const before = await published(video);
-  for (const node of others) await cluster.run("nodes", "drain", node.name, "--no-wait", "--to", holder.url);
+  for (const node of others) await cluster.run("nodes", "drain", node.name, "--no-wait", "--server", holder.url);
   const headers = { "content-type": "application/json" };
   const { renditions } = await api(`videos/${video}/render`, { method: "POST", headers, body: "{}" });
   assert.ok(renditions);

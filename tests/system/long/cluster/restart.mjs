@@ -37,7 +37,7 @@ install((path) => copyFileSync(program, path));
 const settings = `[limits]\ndisk_reserve = "64MiB"\n[render]\nladder = [{ height = 180, video_kbps = 200 }]`;
 const cluster = await TestCluster.start(installed, NAMES, settings);
 const urls = cluster.nodes.map(({ url }) => url);
-await run(installed, ["upload", "--wait", "--to", urls[0], clip]);
+await run(installed, ["upload", "--wait", "--server", urls[0], clip]);
 const { items } = await fetchJson(`${urls[0]}/api/v1/videos`);
 const [{ id: video, hls_url: playlist }] = items;
 
@@ -83,7 +83,11 @@ let left = await outdated();
 assert.deepEqual(left, NAMES);
 while (left.length > 0) {
   const before = left;
-  await until(`one of ${before} has the new program`, async () => (left = await outdated()).length < before.length, 120);
+  await until(
+    `one of ${before} has the new program`,
+    async () => (left = await outdated()).length < before.length,
+    120,
+  );
   assert.equal(left.length, before.length - 1, "one node at a time");
   const [node] = before.filter((name) => !left.includes(name));
   await cluster.node(node).ready();
@@ -91,7 +95,9 @@ while (left.length > 0) {
 }
 stop.abort();
 const [written, played] = [await writing, await playing];
-say(`${written.done} changes, longest wait ${written.longest} ms; ${played.done} playlists, longest wait ${played.longest} ms`);
+say(
+  `${written.done} changes, longest wait ${written.longest} ms; ${played.done} playlists, longest wait ${played.longest} ms`,
+);
 const { filename } = await fetchJson(`${urls[0]}/api/v1/videos/${video}`);
 assert.ok(Number.parseInt(filename, 10) >= written.done, `${filename} after ${written.done} changes`);
 

@@ -45,7 +45,7 @@ const record = async (name) => {
 };
 
 const upload = async (path, client = program) => {
-  const { stdout } = await run(client, ["upload", "--json", "--to", node.url, path]);
+  const { stdout } = await run(client, ["upload", "--json", "--server", node.url, path]);
   const events = stdout.trim().split("\n").map(JSON.parse);
   return { ...events.find(({ event }) => event === "card"), events };
 };

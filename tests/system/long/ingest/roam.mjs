@@ -40,7 +40,7 @@ const ip = (...words) => {
   assert.equal(status, 0, `ip ${words.join(" ")}: ${stderr}`);
 };
 /** Arguments of `ip` that run the program on the client's side. */
-const client = (...words) => ["netns", "exec", HERE, node.program, ...words, "--to", node.url];
+const client = (...words) => ["netns", "exec", HERE, node.program, ...words, "--server", node.url];
 
 /** Uploads a new file; `trouble` starts when a fifth of it is acknowledged. */
 const upload = async (name, trouble) => {
@@ -55,10 +55,7 @@ const upload = async (name, trouble) => {
     const said = JSON.parse(line);
     if (said.event === "retry") seen.retries += 1;
     if (said.event === "opened") {
-      assert.ok(
-        said.resumed_bytes >= seen.safe,
-        "what was acknowledged is there",
-      );
+      assert.ok(said.resumed_bytes >= seen.safe, "what was acknowledged is there");
       seen.opened += 1;
     }
     if (said.event === "uploaded") seen.done = said;

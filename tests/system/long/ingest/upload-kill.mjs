@@ -63,7 +63,7 @@ const newFile = () => {
 };
 let client = null;
 const startClient = () => {
-  const child = start(program, ["upload", "--json", "--to", url, file.path]);
+  const child = start(program, ["upload", "--json", "--server", url, file.path]);
   client = child;
   const mine = file;
   createInterface({ input: child.stdout }).on("line", (line) => {

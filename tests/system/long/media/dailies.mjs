@@ -77,7 +77,7 @@ assert.deepEqual(
 say(`four nodes at two sites, ${clips} clips of ${SECONDS} s`);
 
 const start = Date.now();
-await cluster.run("upload", card, "--to", north.url);
+await cluster.run("upload", card, "--server", north.url);
 say("uploaded");
 const proxyOf = (site, name) => join(folders[site], "A001", "CLIP", "Proxy", `${name}.mov`);
 const delivered = (site) => names.filter((name) => existsSync(proxyOf(site, name))).length;

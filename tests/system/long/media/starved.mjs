@@ -30,7 +30,7 @@ const node = await TestNode.create(program, "starved", {
 const file = join(node.folder, "a.mp4");
 await makeFilm(file, "testsrc2=s=1280x720:r=25:d=30", 50);
 await node.start();
-await run(program, ["upload", "--to", node.url, file]);
+await run(program, ["upload", "--server", node.url, file]);
 
 const reasons = new Set();
 const isReady = async () => {

@@ -38,13 +38,13 @@ if (spawnSync(engine, ["--help"]).error) skip("whisper-cli is missing; install m
 process.env.PATH = `${dirname(engine)}:${process.env.PATH}`;
 
 const node = await startWithEngine(program, "transcripts", engine);
-const cli = async (...words) => (await run(node.program, [...words, "--to", node.url])).stdout;
+const cli = async (...words) => (await run(node.program, [...words, "--server", node.url])).stdout;
 const api = (path) => fetchJson(`${node.url}/api/v1${path}`);
 const search = (words) =>
   until(`a search finds ${words}`, async () => jsonLines(await cli("ls", words, "--json"))[0]?.spoken_matches?.[0]);
 
 assert.notDeepEqual((await api("/speech")).missing, []);
-await failsWith(USAGE, run(node.program, ["transcripts", "setup", "--model", voice, "--to", node.url]));
+await failsWith(USAGE, run(node.program, ["transcripts", "setup", "--model", voice, "--server", node.url]));
 await setUpSpeech(node, "tiny");
 await cli("transcripts", "setup");
 assert.match((await api("/speech")).model.name, /whisper-tiny/, "a second setup keeps the model");

@@ -18,9 +18,11 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { Agent, get as httpGet } from "node:http";
+import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
+import { lint } from "../../../../scripts/hls/rules.mjs";
+import { makeNumbered } from "../../../../web/e2e/support/numbered.mjs";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
 import { makeReel, withOneKeyframe } from "../../../support/files.mjs";
@@ -28,10 +30,11 @@ import { TestNode } from "../../../support/node.mjs";
 import { freePort, run, start, stop, temporaryFolder } from "../../../support/process.mjs";
 import { createCertificate, nginxCacheConfig, startNginx } from "../../../support/proxy.mjs";
 import { pause, until } from "../../../support/wait.mjs";
-import { lint } from "../../../../scripts/hls/rules.mjs";
-import { makeNumbered } from "../../../../web/e2e/support/numbered.mjs";
 
-const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs", { short: false });
+const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments(
+  "cdn.mjs",
+  { short: false },
+);
 const program = resolve(given);
 const wanted = only.split(",");
 const work = temporaryFolder("cdn");
@@ -44,7 +47,9 @@ function fetchRaw(url, headers = {}) {
     const request = httpGet(url, { agent, headers }, (response) => {
       const parts = [];
       response.on("data", (part) => parts.push(part));
-      response.on("end", () => done({ status: response.statusCode, headers: response.headers, bytes: Buffer.concat(parts) }));
+      response.on("end", () =>
+        done({ status: response.statusCode, headers: response.headers, bytes: Buffer.concat(parts) }),
+      );
       response.on("error", fail);
     });
     // A server may close a connection at the moment of its reuse; nginx does so after 1000 requests.
@@ -65,7 +70,7 @@ async function startNode(name, delivery, reel, store = FOLDER, fields = {}) {
   const settings = `[origin]\n${store.section}\n[delivery]\n${delivery}`;
   const node = await TestNode.create(program, name, { settings, env: STORE_KEYS, ...fields });
   await node.start();
-  if (reel) await run(program, ["upload", reel, "--to", node.url, "--wait"]);
+  if (reel) await run(program, ["upload", reel, "--server", node.url, "--wait"]);
   node.host = new URL(node.url).host;
   node.video = (await fetchJson(`${node.url}/api/v1/videos`)).items[0];
   return node;
@@ -92,7 +97,16 @@ async function azure() {
   const listen = await freePort();
   const folder = join(work, "azurite");
   const main = "target/tools/azurite/node_modules/azurite/dist/src/blob/main.js";
-  const args = ["--silent", "--skipApiVersionCheck", "--location", folder, "--blobHost", "127.0.0.1", "--blobPort", `${listen}`];
+  const args = [
+    "--silent",
+    "--skipApiVersionCheck",
+    "--location",
+    folder,
+    "--blobHost",
+    "127.0.0.1",
+    "--blobPort",
+    `${listen}`,
+  ];
   const child = start(process.execPath, [main, ...args]);
   const base = `http://127.0.0.1:${listen}/${ACCOUNT}`;
   const make = () => {
@@ -143,7 +157,7 @@ async function nginx(node, isPrivate = false, edit = (site) => site) {
   const renew = async () => {
     const env = {
       ...process.env,
-      REELMESH: `${program} --to ${node.url}`,
+      REELMESH: `${program} --server ${node.url}`,
       REELMESH_KEYS: join(folder, "keys.map"),
       RELOAD: `nginx -p ${folder} -c ${folder}/nginx.conf -s reload`,
     };
@@ -165,7 +179,19 @@ async function varnish(node) {
   vcl = vcl.replace('.port = "8080";', `.port = "${port}";`).replace('.host = "127.0.0.1";', `.host = "${host}";`);
   const file = join(work, `varnish-${listen}.vcl`);
   writeFileSync(file, vcl);
-  const args = ["-F", "-n", folder, "-f", file, "-a", `127.0.0.1:${listen}`, "-s", "malloc,256m", "-p", "thread_pool_min=200"];
+  const args = [
+    "-F",
+    "-n",
+    folder,
+    "-f",
+    file,
+    "-a",
+    `127.0.0.1:${listen}`,
+    "-s",
+    "malloc,256m",
+    "-p",
+    "thread_pool_min=200",
+  ];
   // As root, Varnish drops its privileges and could not read the folder, so turn its sandbox off.
   if (process.getuid() === 0) args.unshift("-j", "none");
   const child = start("varnishd", args);
@@ -264,7 +290,9 @@ async function outage(front, node, { lists, files }, unseen) {
   }
   const { status } = await fetchRaw(front.base + unseen);
   assert.ok(status >= 502 && status <= 504, `an unseen segment while the node is away: ${status}`);
-  say(`${front.name}: the node is dead: ${served} of ${served} objects that were seen are served, an unseen one answers ${status}`);
+  say(
+    `${front.name}: the node is dead: ${served} of ${served} objects that were seen are served, an unseen one answers ${status}`,
+  );
 }
 
 async function publicPlayback(reel) {
@@ -273,7 +301,10 @@ async function publicPlayback(reel) {
     if (open === varnish) await node.start();
     const front = await open(node);
     const seen = await common(front, node, node.video.hls_url);
-    const unseen = (await journey(node.url, node.video.hls_url, "360p")).files[0].replace(/-[0-9a-f]+\./, "-0123456789abcdef.");
+    const unseen = (await journey(node.url, node.video.hls_url, "360p")).files[0].replace(
+      /-[0-9a-f]+\./,
+      "-0123456789abcdef.",
+    );
     await outage(front, node, seen, unseen);
     await stop(front.child);
   }
@@ -324,7 +355,7 @@ async function growingPlayback(reel) {
   for (const open of [nginx, varnish]) {
     const node = await startNode(`growing-${open.name}`, "", null);
     const front = await open(node);
-    await run(program, ["upload", reel, "--to", node.url]);
+    await run(program, ["upload", reel, "--server", node.url]);
     const video = async () => (await fetchJson(`${node.url}/api/v1/videos`)).items[0];
     const growing = await until("it plays", async () => ((await video()).hls_url ? video() : null), 120);
     assert.notEqual(growing.status, "ready", "it is still rendered");
@@ -370,10 +401,10 @@ async function rotation(reel) {
   await firstGrant(node);
   const front = await nginx(node, true);
   const plays = async () => (await fetchRaw(front.base + path((await grantFor(node)).hls_url))).status;
-  const rotate = (...how) => run(program, ["delivery", "rotate", "--to", node.url, ...how]);
+  const rotate = (...how) => run(program, ["signing-keys", "rotate", "--server", node.url, ...how]);
   const before = path((await grantFor(node)).hls_url);
   assert.equal(await plays(), 200);
-  await rotate("--announced");
+  await rotate("--use-next");
   assert.equal(await plays(), 200, "nginx knows the next key before it signs");
   assert.equal((await fetchRaw(front.base + before)).status, 200, "a grant that is older stays valid");
   await rotate();
@@ -391,7 +422,7 @@ async function rotation(reel) {
  */
 async function withCertificate(reel) {
   if (!process.env.REELMESH_OWN_NETWORK) {
-    const network = "ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec \"$@\"";
+    const network = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"';
     const args = ["-rn", "sh", "-c", network, "sh", process.execPath, process.argv[1], program, "tls"];
     if (options.short) args.push("--short");
     const env = { ...process.env, REELMESH_OWN_NETWORK: "1" };
@@ -411,14 +442,20 @@ async function withCertificate(reel) {
   assert.equal(browser.status, 308, "a browser in plain text is sent to https");
   const encrypted = (site) => {
     assert.ok(site.includes("default http://reelmesh;"));
-    const verified = site.replace("default http://reelmesh;", "default https://reelmesh;").replaceAll("  # proxy_ssl_", "  proxy_ssl_");
-    return verified.replace("/etc/ssl/certs/ca-certificates.crt", certificate).replace("reelmesh.example.com", "node.example");
+    const verified = site
+      .replace("default http://reelmesh;", "default https://reelmesh;")
+      .replaceAll("  # proxy_ssl_", "  proxy_ssl_");
+    return verified
+      .replace("/etc/ssl/certs/ca-certificates.crt", certificate)
+      .replace("reelmesh.example.com", "node.example");
   };
   const fronts = [await nginx(node), await varnish(node), await nginx(node, false, encrypted)];
   for (const [index, front] of fronts.entries()) {
     await answered(front.base + master, 200);
     await lintThrough(front, master);
-    say(`${front.name} in front of a node with a certificate${index === 2 ? ", in TLS and with its name checked" : ""}: it plays`);
+    say(
+      `${front.name} in front of a node with a certificate${index === 2 ? ", in TLS and with its name checked" : ""}: it plays`,
+    );
     await stop(front.child);
   }
   await node.stop();
@@ -430,7 +467,7 @@ async function atTheEdge(data) {
   const master = path((await firstGrant(node)).hls_url);
   assert.equal((await fetchRaw(node.url + master)).status, 200);
   // The command from docs/reference/hls.md.
-  const renewed = `{ "${program}" delivery keys --for cloudfront --to ${node.url}; grep -v '^const SECRETS' docs/cdn/cloudfront.js; }`;
+  const renewed = `{ "${program}" signing-keys ls --for cloudfront --server ${node.url}; grep -v '^const SECRETS' docs/cdn/cloudfront.js; }`;
   const { stdout: source, stderr } = await run("sh", ["-c", renewed]);
   assert.match(source, /^const SECRETS = \{ 1: "[\w-]+", 2: "[\w-]+" \};$/m, stderr);
   const handler = new Function("require", `${source}; return handler;`)(createRequire(import.meta.url));

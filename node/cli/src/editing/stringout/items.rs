@@ -148,9 +148,7 @@ impl ItemArgs {
 }
 
 pub(super) fn print(stringout: &Stringout) {
-    // Piped output keeps counting from zero, as released. Older nodes send no start timecode.
     let clock = Clock::starting(stringout.frame_rate, &stringout.start_timecode).ok();
-    let clock = clock.filter(|_| table::is_terminal());
     let row = |(item, number): (&StringoutItem, usize)| {
         let mut row: [String; 8] = Default::default();
         row[0] = number.to_string();
@@ -174,7 +172,7 @@ pub(super) fn print(stringout: &Stringout) {
         };
         row[5] = format!("v{}{follows}", source.version);
         row[6].clone_from(&source.filename);
-        if table::is_terminal() && !["", DEFAULT_AUDIO].contains(&source.audio_track.as_str()) {
+        if !["", DEFAULT_AUDIO].contains(&source.audio_track.as_str()) {
             row[6] = format!("{} (audio {})", source.filename, source.audio_track);
         }
         if source.name != source.filename {
@@ -198,10 +196,7 @@ pub(super) async fn print_words(client: &Client, stringout: &Stringout) {
     let cues = match client.fetch::<Page<StringoutCue>>(&path, &[]).await {
         Ok(page) => page.items,
         Err(error) => {
-            // Older nodes don't have the route.
-            if error.kind() != Kind::NotFound {
-                print_notice(&format!("The transcript could not be read: {error}"));
-            }
+            print_notice(&format!("The transcript could not be read: {error}"));
             return;
         }
     };

@@ -20,8 +20,8 @@ use self::selection::Selection;
 use super::{export, format};
 use crate::access::projects::find_project;
 use crate::access::users::print;
-use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::client::{Client, unknown};
 use crate::editing::subclip::print_warnings;
 use crate::output::interruptible;
 use crate::{Error, Kind, Shared, examples, table};
@@ -215,15 +215,12 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ("updated", table::time(one.updated_at)),
         ("url", format!("{base}/stringouts/{}", one.id)),
     ];
-    format::print_if_piped(shared, one.format.as_ref());
     print_warnings(&one.name, &warnings(&one));
     table::details(shared, &one, &fields);
     if !shared.json && !one.items.is_empty() {
         println!();
         items::print(&one);
-        if table::is_terminal() {
-            items::print_words(client, &one).await;
-        }
+        items::print_words(client, &one).await;
     }
     Ok(())
 }
@@ -282,6 +279,10 @@ fn size_and_rate(stringout: &Stringout) -> String {
 }
 
 fn status(stringout: &Stringout) -> String {
+    if let Some(status) = unknown::value(stringout.id, "status") {
+        return status;
+    }
+
     let percent = table::percent(stringout.progress_permille);
     match stringout.status {
         SubclipStatus::Virtual => "not rendered".to_owned(),

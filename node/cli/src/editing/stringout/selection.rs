@@ -177,13 +177,7 @@ impl Selection {
     ) -> Result<Vec<NewStringoutItem>, Error> {
         let body = timeline_import::read(file)?;
         let query = ["repeats", "stills_and_audio"].map(|name| (name, "true".to_owned()));
-        let import: Import = match client.post_file("/imports", &query, body.clone()).await {
-            // Older nodes refuse the second parameter.
-            Err(error) if error.code() == "bad_query" => {
-                client.post_file("/imports", &query[..1], body).await?
-            }
-            result => result?,
-        };
+        let import: Import = client.post_file("/imports", &query, body).await?;
 
         let (mut items, mut unmatched) = (Vec::new(), Vec::new());
         for line in import.lines {

@@ -45,11 +45,11 @@ pub(crate) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
     Ok(())
 }
 
-/// The string-outs in the trash; none if the node is too old to have any.
+/// The string-outs in the trash; none if the user can't see them.
 pub(crate) async fn list(client: &Client) -> Result<Vec<Stringout>, Error> {
     let query = [("trashed", "true".to_owned())];
     match client.fetch::<Page<Stringout>>("/stringouts", &query).await {
-        Err(error) if matches!(error.kind(), Kind::NotFound | Kind::Refused) => Ok(Vec::new()),
+        Err(error) if error.kind() == Kind::Refused => Ok(Vec::new()),
         page => Ok(page?.items),
     }
 }

@@ -1,7 +1,6 @@
 //! `reelmesh subclips import`: turns an NLE timeline into subclips, files or a new timeline.
 
 pub(super) mod files;
-pub(crate) mod one_step;
 
 use std::path::{Path, PathBuf};
 
@@ -42,8 +41,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "FRAMES", default_value_t = 0)]
     handles: u64,
     /// List only matched events, not those that need review or have no match.
-    #[arg(long = "matched-only", alias = "sure-only")]
-    sure_only: bool,
+    #[arg(long)]
+    matched_only: bool,
     /// Render each event as a file, and download it into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
@@ -56,7 +55,7 @@ pub(crate) struct Args {
     quality: QualityArgs,
     /// Write a new timeline in this format instead of creating subclips. It has only cuts, and
     /// doesn't keep transitions, speed changes, the track layout or the record start.
-    #[arg(id = "format", long = "format", alias = "list", value_name = "FORMAT", requires = "output",
+    #[arg(long, value_name = "FORMAT", requires = "output",
         conflicts_with = "dry_run", value_parser = Format::ALL.map(Format::as_str))]
     format: Option<String>,
     /// File to write the new timeline to.
@@ -90,9 +89,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let import: Import = client.post_file("/imports", &query, list).await?;
     if !shared.json && !args.output.as_deref().is_some_and(output::is_stdout) {
-        // Piped output stays as released.
         let videos = import.lines.iter().flat_map(|it| &it.candidates);
-        let videos = videos.filter(|_| table::is_terminal());
         let videos = videos
             .map(|it| (it.video_id, it.filename.as_str()))
             .collect();
@@ -155,7 +152,7 @@ pub(crate) fn read_file(path: &Path) -> Result<Vec<u8>, Error> {
     })
 }
 
-/// The EDL's number of an event, or else its position. Older nodes send only the position.
+/// The EDL's number of an event, or else its position.
 pub(super) fn event_number(line: &ImportLine) -> u32 {
     let digits = line.event.split(|c: char| !c.is_ascii_digit()).next();
     digits
@@ -178,6 +175,7 @@ fn sure(line: &ImportLine) -> Option<ImportCut> {
         name: line.name.clone(),
         markers: line.markers.clone(),
         markers_only,
+        held_frames: video.held_frames,
         hold_ms: video.hold_ms,
     })
 }
@@ -329,12 +327,12 @@ fn points(video: &ImportCandidate) -> [String; 2] {
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn show(args: &Args, import: &Import, places: &Places) {
-    let is_shown = |line: &&ImportLine| !args.sure_only || line.matched == ImportMatch::Sure;
+    let is_shown = |line: &&ImportLine| !args.matched_only || line.matched == ImportMatch::Sure;
     let row = |line: &ImportLine| {
         let matched = match line.matched {
-            ImportMatch::Sure => table::term("matched", "sure"),
-            ImportMatch::Doubtful => table::term("needs review", "doubtful"),
-            ImportMatch::Missing => table::term("no match", "missing"),
+            ImportMatch::Sure => "matched",
+            ImportMatch::Doubtful => "needs review",
+            ImportMatch::Missing => "no match",
             ImportMatch::Marker => "marker",
         };
         let video = line.candidates.first();
@@ -349,16 +347,12 @@ fn show(args: &Args, import: &Import, places: &Places) {
         ]
     };
     let rows: Vec<_> = import.lines.iter().filter(is_shown).map(row).collect();
-    table::print_released(["LINE", "MEDIA", "MATCH", "VIDEO", "IN", "OUT"], &rows);
+    table::print(["EVENT", "MEDIA", "MATCH", "VIDEO", "IN", "OUT"], &rows);
     for line in import.lines.iter().filter(is_shown) {
         let Some(reason) = &line.reason else {
             continue;
         };
-        println!(
-            "{} {}: {reason}",
-            table::term("Event", "line"),
-            event_number(line)
-        );
+        println!("Event {}: {reason}", event_number(line));
         for video in &line.candidates {
             let card = video.card.as_ref();
             let card = card.map_or_else(String::new, |card| format!(" on {card}"));
@@ -451,6 +445,7 @@ mod tests {
         ImportLine {
             line: 1,
             event: "008".to_owned(),
+            repeated_by: Vec::new(),
             name: Some("take 3".to_owned()),
             media: "a.mov".to_owned(),
             start: String::new(),
@@ -467,6 +462,7 @@ mod tests {
                 transition_in_frames: 1,
                 transition_out_frames: 2,
                 missing_frames: 0,
+                held_frames: 0,
                 in_frame_number: None,
                 out_frame_number: None,
                 hold_ms: None,

@@ -70,15 +70,8 @@ pub(super) async fn run(
 ) -> Result<(), Error> {
     // The first request is not retried, so that a wrong address fails at once.
     let bins: Page<Bin> = client.fetch("/bins", &[]).await?;
-    let projects = match client
-        .fetch_with_retry::<Page<Project>>("/projects", &[])
-        .await
-    {
-        Ok(page) => page.items,
-        // The first release has no projects.
-        Err(error) if error.kind() == Kind::NotFound => Vec::new(),
-        Err(error) => return Err(error),
-    };
+    let projects: Page<Project> = client.fetch_with_retry("/projects", &[]).await?;
+    let projects = projects.items;
     let bars = Bars::new(shared);
     let mut download = Download {
         client,

@@ -7,7 +7,7 @@ use api_types::access::users::Project;
 use api_types::library::trash::TrashedVideo;
 use api_types::library::video::HiddenProjects;
 use protocol::id::{ProjectId, VideoId};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::json;
 
 use crate::client::Client;
@@ -69,11 +69,7 @@ impl Report {
         projects: &[Project],
         only: Option<ProjectId>,
     ) -> Result<(), Error> {
-        #[derive(Deserialize)]
-        struct Readiness {
-            ready: bool,
-        }
-        let readiness = Box::pin(client.readiness::<Readiness>()).await;
+        let readiness = client.readiness().await;
         if readiness.is_some_and(|node| !node.ready) {
             self.notice(
                 "The node is not ready, so it may not know the latest videos and comments.",
@@ -95,8 +91,8 @@ impl Report {
                     None,
                     "you are not a member; a member must download the videos",
                 ),
-                // Only administrators get the number, and earlier releases don't have the route.
-                Err(error) if matches!(error.kind(), Kind::Refused | Kind::NotFound) => {
+                // Only administrators get the number.
+                Err(error) if error.kind() == Kind::Refused => {
                     self.notice("Only the projects that you can see are included.");
                 }
                 Err(error) => return Err(error),
@@ -107,7 +103,7 @@ impl Report {
             .await
         {
             Ok(page) => page.items,
-            Err(error) if matches!(error.kind(), Kind::Refused | Kind::NotFound) => Vec::new(),
+            Err(error) if error.kind() == Kind::Refused => Vec::new(),
             Err(error) => return Err(error),
         };
         for video in trash.iter().filter(|one| is_included(one.project)) {

@@ -9,8 +9,8 @@ use protocol::transcript::TranscriptId;
 use serde_json::{Value, json};
 
 use super::Download;
+use crate::Error;
 use crate::client::transfer::Failure;
-use crate::{Error, Kind};
 
 impl Download<'_> {
     /// Saves the transcripts of a video whose original is at the path `original`, and returns their
@@ -21,7 +21,7 @@ impl Download<'_> {
         original: &str,
     ) -> Result<Vec<Value>, Failure> {
         let mut entries = Vec::new();
-        // Videos without a transcript, and nodes of earlier releases, have no revision.
+        // Videos without a transcript have no revision.
         if video.transcripts_revision.is_none() {
             return Ok(entries);
         }
@@ -50,16 +50,9 @@ impl Download<'_> {
 
     /// Downloads the subtitle files that have neither a video nor a card.
     pub(super) async fn unattached_subtitles(&mut self) -> Result<(), Error> {
-        let page = self
-            .client
-            .fetch_with_retry::<Page<UnattachedSubtitles>>("/subtitle-files", &[]);
-        let files = match page.await {
-            Ok(page) => page.items,
-            // Earlier releases don't have the route.
-            Err(error) if error.kind() == Kind::NotFound => Vec::new(),
-            Err(error) => return Err(error),
-        };
-        for file in files {
+        let page: Page<UnattachedSubtitles> =
+            self.client.fetch_with_retry("/subtitle-files", &[]).await?;
+        for file in page.items {
             if self.only.is_none_or(|only| only == file.project) && !self.seen.contains(&file.id) {
                 let result = self.subtitle_file(file.id, &file.filename).await;
                 self.report.check(&file.filename, Some(file.id), result)?;

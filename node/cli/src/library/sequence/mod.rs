@@ -203,9 +203,7 @@ async fn defaults(
         ),
     ];
     let mut lines = lines.map(|(name, it)| (name, it.unwrap_or_else(|| "not set".to_owned())));
-    if table::is_terminal() {
-        name_lut(client, &mut lines).await;
-    }
+    name_lut(client, &mut lines).await;
     table::details(shared, &settings, &lines);
     Ok(())
 }

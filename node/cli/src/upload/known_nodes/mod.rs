@@ -67,8 +67,7 @@ struct Inner {
     is_fixed: bool,
     has_connected: AtomicBool,
     endpoints: Outgoing,
-    /// `None` if the nodes are too old to resume a tus upload by its key.
-    fallback: Option<Fallback>,
+    fallback: Fallback,
     nodes: Mutex<BTreeMap<String, Entry>>,
     /// Counts responses, to wake up waiting tasks.
     answers: watch::Sender<u64>,
@@ -211,7 +210,6 @@ impl KnownNodes {
                     let others = bases.iter().filter(|other| **other != base);
                     let all = std::iter::once(&base).chain(others).map(String::as_str);
                     let fallback = Fallback::new(Client::of_all(all.collect(), shared)?, &page);
-                    let fallback = quic.node.is_some().then_some(fallback);
 
                     let statuses = Self::new(quic, page, base, shared.to.is_some(), fallback)?;
                     statuses.know(address);
@@ -245,7 +243,7 @@ impl KnownNodes {
         page: String,
         base: String,
         is_fixed: bool,
-        fallback: Option<Fallback>,
+        fallback: Fallback,
     ) -> Result<Self, Error> {
         let tls = authority::client_config(&quic.authority_pem, alpn::UPLOAD.names());
         let tls = tls.map_err(|error| Error::new(Kind::Unreachable, format!("{page}: {error}")))?;
@@ -271,10 +269,7 @@ impl KnownNodes {
 
     /// Chooses the best node for a file of `size_bytes`, and uses tus if none responds over QUIC.
     pub(crate) async fn choose(&self, size_bytes: u64) -> Result<Chosen, Error> {
-        let Some(fallback) = &self.inner.fallback else {
-            return self.choose_by_quic(size_bytes, ANSWER_WITHIN).await;
-        };
-
+        let fallback = &self.inner.fallback;
         if !fallback.is_active() {
             let is_first = !self.inner.has_connected.load(Ordering::Relaxed);
             let patience = if fallback.is_expected && is_first {
@@ -308,7 +303,7 @@ impl KnownNodes {
 
     /// Says that uploads use tus, the first time that it is called after the switch.
     pub(crate) fn take_notice(&self) -> Option<String> {
-        self.inner.fallback.as_ref()?.take_notice()
+        self.inner.fallback.take_notice()
     }
 
     /// Queries all nodes in parallel and chooses among those that respond in time; later responses
@@ -642,7 +637,21 @@ mod tests {
             server_name: alpn::SERVER_NAME.to_owned(),
             ..Quic::default()
         };
-        let nodes = KnownNodes::new(quic, String::new(), String::new(), false, None).unwrap();
+
+        // The node's HTTP port refuses connections too.
+        drop(rustls::crypto::ring::default_provider().install_default());
+        let http = tokio::net::TcpSocket::new_v4().unwrap();
+        http.bind(local).unwrap();
+        let url = format!("http://{}", http.local_addr().unwrap());
+        let shared = Shared {
+            json: true,
+            to: Some(url.clone()),
+            usual: String::new(),
+            api_token: None,
+        };
+        let fallback = Fallback::new(Client::new(&shared).unwrap(), &url);
+
+        let nodes = KnownNodes::new(quic, String::new(), String::new(), false, fallback).unwrap();
         nodes.know(endpoint.local_addr().unwrap().to_string());
         endpoint.close(CLOSE_SHUTDOWN, b"the node is stopping");
 

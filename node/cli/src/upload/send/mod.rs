@@ -8,10 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use node_base::checksum_files::ChecksumEntry;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Begin, Event, Finished, Source};
-use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
-use protocol::id::ProjectId;
-use protocol::upload::card::CardLocation;
 use serde_json::{Value, json};
 
 use super::super::progress::Progress;
@@ -167,32 +164,6 @@ pub(super) async fn nothing(statuses: &KnownNodes, finished: Finished) -> Result
     Ok(Sent { finished, node })
 }
 
-/// Registers the empty files of a card, which have no content to send.
-pub(super) async fn empty(
-    statuses: &KnownNodes,
-    locations: &[CardLocation],
-    secret: Option<Secret>,
-    project: Option<ProjectId>,
-) -> Result<(), Error> {
-    if locations.is_empty() {
-        return Ok(());
-    }
-    let node = statuses.choose(0).await?.node;
-    for location in locations {
-        match &node.channel {
-            Channel::Quic(connection) => {
-                let filed =
-                    upload_client::file_empty(connection, location.clone(), secret, project);
-                filed.await.map_err(|error| reported(&error))?;
-            }
-            Channel::Tus { client, .. } => {
-                Box::pin(tus::file_empty(client, location, project)).await?;
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Connects to the target of a redirect if there is one, or else to the best node.
 async fn reach(
     statuses: &KnownNodes,
@@ -234,7 +205,7 @@ fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, 
     // Do not name the node if there is only one.
     if !is_first || !node.outlook.peers.is_empty() {
         let rtt_ms = node.rtt().as_secs_f64() * 1000.0;
-        progress.detail(&format!("Uploading to {name} (latency {rtt_ms:.1} ms)."));
+        progress.notice(&format!("Uploading to {name} (latency {rtt_ms:.1} ms)."));
     }
 }
 
@@ -317,14 +288,14 @@ fn show(progress: &Progress, event: Event, source: &Source, copies_said: &Atomic
                 }),
             );
             if resumed_bytes > 0 {
-                progress.detail(&format!(
+                progress.notice(&format!(
                     "Resuming: {} of {} already uploaded.",
                     table::bytes(resumed_bytes),
                     table::bytes(size_bytes)
                 ));
             }
             if copies > 1 {
-                progress.detail(&format!(
+                progress.notice(&format!(
                     "Writing to {copies} nodes, so the upload can resume if one of them fails."
                 ));
             }
@@ -344,7 +315,7 @@ fn show(progress: &Progress, event: Event, source: &Source, copies_said: &Atomic
             );
             if copies < copies_said.swap(copies, Ordering::Relaxed) {
                 progress.event("copies", json!({ "copies": copies }));
-                progress.detail(
+                progress.notice(
                     "The second node is unavailable. If this node also fails, the data sent from now on has to be sent again.",
                 );
             }

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use api_types::upload::card::{Card, CardFiling};
 use api_types::upload::resume::{self, Resume, UploadState};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -10,7 +9,7 @@ use node_base::card_manifest::ID_PREFIX;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Begin, Event, Finished, Source};
 use protocol::error_code::ErrorCode;
-use protocol::id::{BlobHash, ProjectId};
+use protocol::id::BlobHash;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{CHUNK_SIZE, Refused};
 use reqwest::Method;
@@ -71,24 +70,6 @@ pub(super) async fn upload(
         was_sent,
         storage: state.storage,
     })
-}
-
-/// Registers an empty file of a card.
-pub(super) async fn file_empty(
-    client: &Client,
-    location: &CardLocation,
-    project: Option<ProjectId>,
-) -> Result<(), Error> {
-    let filing = CardFiling {
-        key: card_key(location),
-        name: location.name.clone(),
-        path: location.path.clone(),
-        video: None,
-        project,
-        files: location.files,
-        blake3: None,
-    };
-    client.post_json::<Card>("/cards", &filing).await.map(drop)
 }
 
 /// Creates the upload, or finds the earlier one.

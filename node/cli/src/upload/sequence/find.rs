@@ -7,7 +7,6 @@ use protocol::sequence::set::FrameSet;
 use protocol::sequence::{FRAMES_MAX, FrameNumber, NumberRange};
 
 use crate::library::sequence::frames::format_ranges;
-use crate::upload::source_folder::is_wav;
 use crate::{Error, Kind};
 
 /// Marks that make a missing file an invalid pattern. `take #2.mov` is an ordinary name.
@@ -158,6 +157,12 @@ pub(crate) fn of_pattern(path: &Path) -> Result<Option<(Shot, Vec<PathBuf>)>, Er
             error.hint(format!("the folder has {} {range}", shot.pattern))
         })
     })
+}
+
+/// Whether the file can be the audio of an image sequence.
+pub(in crate::upload) fn is_wav(path: &Path) -> bool {
+    path.extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case("wav"))
 }
 
 #[cfg(test)]

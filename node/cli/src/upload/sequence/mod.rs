@@ -9,7 +9,6 @@ mod wait;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use api_types::cluster::ClusterLevel;
 use api_types::cluster::site::Connection;
 use api_types::library::sequence::{OpenSequence, OpenedSequence};
 use api_types::upload::ingest::{ConfirmShot, ConfirmedFrame};
@@ -136,15 +135,6 @@ impl<'a> Sequences<'a> {
 
     /// Fails if the cluster can't take sequences. If the node doesn't say, opening one will show it.
     pub(super) async fn check_available(&self) -> Result<(), Error> {
-        let cluster = self
-            .client
-            .fetch::<ClusterLevel>("/cluster/level", &[])
-            .await;
-        if cluster.is_ok_and(|cluster| !cluster.level.has_image_sequences()) {
-            let error = Error::new(Kind::Refused, "image sequences require format level 3");
-            return Err(error.hint("upgrade all nodes, then run `reelmesh cluster finalise`"));
-        }
-
         let connection = self.client.fetch::<Connection>("/connection", &[]).await;
         if connection.is_ok_and(|connection| !connection.connected) {
             let message = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
@@ -179,10 +169,9 @@ impl<'a> Sequences<'a> {
             });
         }
 
-        let has_source =
-            !options.merge_folders && Box::pin(source_folder::is_supported(self.client)).await;
         let body = OpenSequence {
-            source: has_source.then(|| source_folder::of_frames(&shot.dir, &shot.numbers)),
+            source: (!options.merge_folders)
+                .then(|| source_folder::of_frames(&shot.dir, &shot.numbers)),
             pattern: shot.pattern.to_string(),
             folder: options
                 .folder
@@ -190,7 +179,6 @@ impl<'a> Sequences<'a> {
                 .unwrap_or_else(|| find::folder_name(&shot.dir)),
             project: self.project,
             expected: options.expect.as_ref().map(FrameSet::range),
-            // Older nodes reject this field, so it is sent only if it is needed.
             expected_frames: options
                 .expect
                 .as_ref()
@@ -241,17 +229,11 @@ impl<'a> Sequences<'a> {
         Ok(true)
     }
 
-    /// A sequence in the folder of this file, and whether this command only adds selected frames to
-    /// the sequences there, as a later task of a render farm does.
-    pub(super) fn beside(&self, path: &Path) -> Option<(VideoId, bool)> {
-        let mut found = None;
-        for (plan, opened) in &self.opened {
-            if path.parent() == Some(plan.shot.dir.as_path()) {
-                let (_, is_later) = found.get_or_insert((opened.video, true));
-                *is_later &= !opened.is_new && !plan.shot.selections.is_empty();
-            }
-        }
-        found
+    /// Whether the folder of this file has one of the sequences.
+    pub(super) fn has_shot_beside(&self, path: &Path) -> bool {
+        self.opened
+            .iter()
+            .any(|(plan, _)| path.parent() == Some(plan.shot.dir.as_path()))
     }
 
     /// Waits for the new frames that may be partly written. Those that change won't be sent.

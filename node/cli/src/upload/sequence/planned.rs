@@ -23,7 +23,6 @@ use crate::upload::plan::{Planned, invalid};
 pub(crate) struct ShotPlan {
     pub(crate) shot: Shot,
     pub(crate) planned: PlannedShot,
-    /// `None` if the cluster would ignore it. Older nodes reject it.
     pub(crate) intake: Option<Intake>,
     /// The sequence that has this shot from another source. It is not opened.
     pub(crate) duplicate: Option<VideoId>,
@@ -94,18 +93,17 @@ pub(in crate::upload) fn of(
             }
         }
 
-        let confirms =
-            plan.uses_intake && planned.needs_confirmation && shot.numbers.len() == frames.len();
+        let confirms = planned.needs_confirmation && shot.numbers.len() == frames.len();
         let card = plan.card.as_ref().filter(|_| confirms);
         let intake = plan.intakes.get(planned.intake);
         shots.push(ShotPlan {
             shot,
             planned: planned.clone(),
-            intake: intake.filter(|_| plan.uses_intake).cloned(),
+            intake: intake.cloned(),
             duplicate: video.filter(|_| planned.is_duplicate),
             stored,
             checksums,
-            grading: Grading::of(choices, listed, plan),
+            grading: Grading::of(choices, listed),
             card: card.map(|card| (plan.project, card.key.clone())),
         });
     }
