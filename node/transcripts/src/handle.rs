@@ -249,7 +249,11 @@ impl Handle {
             Text {
                 language: chosen.or(parsed.detected_language),
                 cues,
-                warnings,
+                warnings: parsed
+                    .encoding_warning
+                    .into_iter()
+                    .chain(warnings)
+                    .collect(),
                 is_fully_searchable: OnceLock::new(),
                 fallback_reason,
                 info: records.info,

@@ -28,6 +28,7 @@ const READS_AT_ONCE: usize = 16;
 pub(crate) struct Parsed {
     pub(crate) cues: Vec<Cue>,
     pub(crate) detected_language: Option<String>,
+    pub(crate) encoding_warning: Option<String>,
 }
 
 #[derive(Clone)]
@@ -44,28 +45,30 @@ impl Sources {
         source: Source,
         language: Option<String>,
     ) -> Result<Parsed, Error> {
-        let cues = match source {
+        let (cues, encoding_warning) = match source {
             Source::File {
                 file,
                 blob,
                 size_bytes,
             } => self.file(file, blob, size_bytes, language).await?,
-            Source::Track { generation, index } => self.track(generation, index).await?,
+            Source::Track { generation, index } => (self.track(generation, index).await?, None),
             Source::Speech { generation } => return self.speech(generation).await,
         };
         Ok(Parsed {
             cues,
             detected_language: None,
+            encoding_warning,
         })
     }
 
+    /// The cues of a subtitle file, and any warning about its encoding.
     async fn file(
         &self,
         file: VideoId,
         blob: BlobHash,
         size_bytes: u64,
         language: Option<String>,
-    ) -> Result<Vec<Cue>, Error> {
+    ) -> Result<(Vec<Cue>, Option<String>), Error> {
         let filename = self
             .catalog
             .read(|it| Some(it.video(file)?.filename.clone()));
@@ -87,11 +90,13 @@ impl Sources {
             .catalog
             .read(|catalog| catalog.has_subtitle_limits(file));
         let parsed = blocking(move || {
-            if has_limits {
+            let warning = transcript::encoding_warning(&bytes);
+            let cues = if has_limits {
                 transcript::parse_limited(bytes, language.as_deref())
             } else {
                 transcript::parse(&bytes, language.as_deref())
-            }
+            };
+            cues.map(|cues| (cues, warning))
         });
         parsed.await.map_err(|error| invalid(filename, error))
     }
@@ -125,6 +130,7 @@ impl Sources {
             Ok(Parsed {
                 cues,
                 detected_language,
+                encoding_warning: None,
             })
         })
         .await

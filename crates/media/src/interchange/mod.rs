@@ -34,7 +34,7 @@ mod sequence;
 mod stringout;
 mod timeline_markers;
 mod track;
-mod xml;
+pub(crate) mod xml;
 
 #[cfg(test)]
 mod tests;

@@ -4,23 +4,33 @@ use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event};
 
 /// An XML document being written.
-pub(super) struct Xml {
+pub(crate) struct Xml {
     writer: Writer<Vec<u8>>,
 }
 
 impl Xml {
     /// Begins a document of type `kind`.
-    pub(super) fn new(kind: &str) -> Self {
-        let mut xml = Self {
-            writer: Writer::new_with_indent(Vec::new(), b' ', 2),
-        };
-        xml.put(Event::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)));
+    pub(crate) fn new(kind: &str) -> Self {
+        let mut xml = Self::without_doctype();
         xml.put(Event::DocType(BytesText::new(kind)));
         xml
     }
 
+    pub(crate) fn without_doctype() -> Self {
+        let mut xml = Self::fragment();
+        xml.put(Event::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)));
+        xml
+    }
+
+    /// Begins a part of another document.
+    pub(crate) fn fragment() -> Self {
+        Self {
+            writer: Writer::new_with_indent(Vec::new(), b' ', 2),
+        }
+    }
+
     /// An element whose content is written by `inside`.
-    pub(super) fn element(
+    pub(crate) fn element(
         &mut self,
         name: &str,
         attributes: &[(&str, &str)],
@@ -32,18 +42,23 @@ impl Xml {
     }
 
     /// An empty element.
-    pub(super) fn empty(&mut self, name: &str, attributes: &[(&str, &str)]) {
+    pub(crate) fn empty(&mut self, name: &str, attributes: &[(&str, &str)]) {
         self.put(Event::Empty(start(name, attributes)));
     }
 
     /// An element with text content.
-    pub(super) fn text(&mut self, name: &str, text: impl std::fmt::Display) {
-        self.put(Event::Start(BytesStart::new(name)));
-        self.put(Event::Text(BytesText::new(&legal(&text.to_string()))));
-        self.put(Event::End(BytesEnd::new(name)));
+    pub(crate) fn text(&mut self, name: &str, text: impl std::fmt::Display) {
+        self.text_with(name, &[], &text.to_string());
     }
 
-    pub(super) fn finish(self) -> String {
+    /// An element with attributes and text content.
+    pub(crate) fn text_with(&mut self, name: &str, attributes: &[(&str, &str)], text: &str) {
+        self.element(name, attributes, |xml| {
+            xml.put(Event::Text(BytesText::new(&legal(text))))
+        });
+    }
+
+    pub(crate) fn finish(self) -> String {
         let mut text =
             String::from_utf8(self.writer.into_inner()).expect("all that was put in is text");
         text.push('\n');

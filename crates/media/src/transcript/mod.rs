@@ -30,7 +30,7 @@ pub use parse::{Error, check_file, parse, parse_limited, parse_segments};
 pub use recognised::from_pieces;
 pub use replace::{Replaced, Replacer};
 pub use sentences::sentences;
-pub use warnings::warnings;
+pub use warnings::{encoding_warning, warnings};
 pub use write::{Format, ParseFormatError, write};
 
 /// The name that players show for a transcript, such as `English (automatic)`.

@@ -184,8 +184,10 @@ fn code_pages_are_detected() {
     ] {
         let encoding = encoding_rs::Encoding::for_label(encoding.as_bytes()).unwrap();
         let file = format!("0:01 --> 0:02\n{text}\n");
-        let cues = parse(&encoding.encode(&file).0, language).unwrap();
-        assert_eq!(cues[0].text, text);
+        let bytes = encoding.encode(&file).0;
+        assert_eq!(parse(&bytes, language).unwrap()[0].text, text);
+        assert!(super::encoding_warning(&bytes).is_some());
+        assert_eq!(super::encoding_warning(file.as_bytes()), None);
     }
     let damaged = ["\u{feff}0:01 --> 0:02\nПривет\n".as_bytes(), b"\xff\n"].concat();
     let error = parse(&damaged, None).unwrap_err();

@@ -16,6 +16,13 @@ pub fn warnings(cues: &[Cue], corrections: &[Correction], probe: &Probe) -> Vec<
     all.into_iter().flatten().collect()
 }
 
+/// The warning for a file whose code page has to be guessed. One invalid byte in UTF-8 is enough.
+pub fn encoding_warning(bytes: &[u8]) -> Option<String> {
+    let is_unicode = str::from_utf8(bytes).is_ok() || bytes.contains(&0);
+    let text = "The file isn't valid Unicode, so its encoding was guessed. If letters are wrong, save it as UTF-8.";
+    (!is_unicode).then(|| text.to_owned())
+}
+
 /// The last subtitle often lasts a little longer than the video, so only its midpoint counts.
 fn outside(cues: &[Cue], probe: &Probe) -> Option<String> {
     let duration_ms = probe.video.duration_ns / 1_000_000;

@@ -1,4 +1,6 @@
 //! Pure: reads MHL checksum files of both versions, in every encoding that tools write.
+//!
+//! It streams the file, because a tree of 200,000 entries would take too much memory.
 
 use quick_xml::Reader;
 use quick_xml::escape::unescape;

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use protocol::name::composed;
-use quick_xml::Writer;
-use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event};
 
 use super::{MhlEntry, STANDARD, name};
 use crate::checksum::Algorithm;
+use crate::interchange::xml::Xml;
 
 /// The contents of a new checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,71 +46,64 @@ pub fn write(list: &NewChecksumFile<'_>) -> String {
 /// Like [`write()`], with the gitignore `patterns` of files that a verification skips. They replace
 /// the default patterns of ASC MHL tools.
 pub fn write_ignoring(list: &NewChecksumFile<'_>, patterns: &[&str]) -> String {
-    let mut writer = Writer::new_with_indent(Vec::new(), b' ', 2);
-    let mut put = |event: Event<'_>| {
-        writer
-            .write_event(event)
-            .expect("a vector takes everything");
-    };
-    put(Event::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)));
-    let root = BytesStart::new("hashlist")
-        .with_attributes([("version", "2.0"), ("xmlns", "urn:ASC:MHL:v2.0")]);
-    put(Event::Start(root));
-    put(Event::Start(BytesStart::new("creatorinfo")));
-    element(&mut put, &BytesStart::new("creationdate"), list.hashed_at);
-    element(&mut put, &BytesStart::new("hostname"), list.host);
-    let tool = BytesStart::new("tool").with_attributes([("version", list.version)]);
-    element(&mut put, &tool, "Reelmesh");
-    put(Event::End(BytesEnd::new("creatorinfo")));
-    put(Event::Start(BytesStart::new("processinfo")));
-    element(&mut put, &BytesStart::new("process"), "transfer");
-    if !patterns.is_empty() {
-        put(Event::Start(BytesStart::new("ignore")));
-        for pattern in patterns {
-            element(&mut put, &BytesStart::new("pattern"), pattern);
+    let mut xml = Xml::without_doctype();
+    let root = [("version", "2.0"), ("xmlns", "urn:ASC:MHL:v2.0")];
+    xml.element("hashlist", &root, |xml| {
+        xml.element("creatorinfo", &[], |xml| {
+            xml.text("creationdate", list.hashed_at);
+            xml.text("hostname", list.host);
+            xml.text_with("tool", &[("version", list.version)], "Reelmesh");
+        });
+        xml.element("processinfo", &[], |xml| {
+            xml.text("process", "transfer");
+            if !patterns.is_empty() {
+                xml.element("ignore", &[], |xml| {
+                    for pattern in patterns {
+                        xml.text("pattern", pattern);
+                    }
+                });
+            }
+        });
+        // The schema does not allow an empty `hashes` element.
+        if !list.files.is_empty() {
+            xml.element("hashes", &[], |xml| files(xml, list));
         }
-        put(Event::End(BytesEnd::new("ignore")));
-    }
-    put(Event::End(BytesEnd::new("processinfo")));
-    // The schema does not allow an empty `hashes` element.
-    if !list.files.is_empty() {
-        put(Event::Start(BytesStart::new("hashes")));
-        files(&mut put, list);
-        put(Event::End(BytesEnd::new("hashes")));
-    }
-    put(Event::End(BytesEnd::new("hashlist")));
-    let mut text = String::from_utf8(writer.into_inner()).expect("all that was put in is text");
-    text.push('\n');
-    text
+    });
+    xml.finish()
 }
 
-fn files(put: &mut dyn FnMut(Event<'_>), list: &NewChecksumFile<'_>) {
+fn files(xml: &mut Xml, list: &NewChecksumFile<'_>) {
     let mut known: BTreeMap<_, Known<'_>> = BTreeMap::new();
     for file in list.known {
         let hashes = known.entry(composed(&file.path)).or_default();
         hashes.extend(&file.hashes);
     }
+
     for file in list.files {
         let known = known.get(&composed(&file.path));
-        put(Event::Start(BytesStart::new("hash")));
-        let size = file.size_bytes.to_string();
-        let path = BytesStart::new("path").with_attributes([("size", size.as_str())]);
-        element(put, &path, &file.path);
         let standard = file
             .hashes
             .iter()
             .filter(|(algorithm, _)| STANDARD.contains(algorithm));
-        for hash in standard {
-            let action = action(hash, &file.hashes, known.map_or(&[], Vec::as_slice));
-            let name = name(hash.0).expect("all standard algorithms have a name");
-            let start = BytesStart::new(name)
-                .with_attributes([("action", action), ("hashdate", list.hashed_at)]);
-            element(put, &start, &hash.1);
-        }
-        if let Some(path) = &file.previous_path {
-            element(put, &BytesStart::new("previousPath"), path);
-        }
-        put(Event::End(BytesEnd::new("hash")));
+        xml.element("hash", &[], |xml| {
+            xml.text_with(
+                "path",
+                &[("size", &file.size_bytes.to_string())],
+                &file.path,
+            );
+            for hash in standard {
+                let action = action(hash, &file.hashes, known.map_or(&[], Vec::as_slice));
+                let name = name(hash.0).expect("all standard algorithms have a name");
+                xml.text_with(
+                    name,
+                    &[("action", action), ("hashdate", list.hashed_at)],
+                    &hash.1,
+                );
+            }
+            if let Some(path) = &file.previous_path {
+                xml.text("previousPath", path);
+            }
+        });
     }
 }
 
@@ -135,14 +127,6 @@ fn action(
     }
 }
 
-/// Writes an element with text content.
-fn element(put: &mut dyn FnMut(Event<'_>), start: &BytesStart<'_>, text: &str) {
-    let end = start.to_end().into_owned();
-    put(Event::Start(start.clone()));
-    put(Event::Text(BytesText::new(&legal(text))));
-    put(Event::End(end));
-}
-
 /// Appends checksum file `list`, with sequence number `number` and C4 id `c4`, to the chain file
 /// `known` (ASC MHL 2.0, `ascmhl_chain.xml`). Returns `None` if `known` is not a chain file.
 pub fn chain(known: Option<&str>, number: u32, list: &str, c4: &str) -> Option<String> {
@@ -150,32 +134,21 @@ pub fn chain(known: Option<&str>, number: u32, list: &str, c4: &str) -> Option<S
     const EMPTY: &str =
         "<ascmhldirectory xmlns=\"urn:ASC:MHL:DIRECTORY:v2.0\">\n</ascmhldirectory>\n";
     const END: &str = "</ascmhldirectory>";
-    let mut writer = Writer::new_with_indent(Vec::new(), b' ', 2);
-    let mut put = |event: Event<'_>| {
-        writer
-            .write_event(event)
-            .expect("a vector takes everything");
-    };
-    let number = number.to_string();
-    let start = BytesStart::new("hashlist").with_attributes([("sequencenr", number.as_str())]);
-    put(Event::Start(start));
-    element(&mut put, &BytesStart::new("path"), list);
-    element(&mut put, &BytesStart::new("c4"), c4);
-    put(Event::End(BytesEnd::new("hashlist")));
-    let entry = String::from_utf8(writer.into_inner()).expect("all that was put in is text");
+
+    let mut entry = Xml::fragment();
+    entry.element("hashlist", &[("sequencenr", &number.to_string())], |xml| {
+        xml.text("path", list);
+        xml.text("c4", c4);
+    });
+    let entry = entry.finish();
+
     // Drop the old XML declaration, which may name the file's previous encoding.
     let known = known.unwrap_or(EMPTY).trim_start();
     let known = known.strip_prefix("<?xml").map_or(Some(known), |rest| {
         rest.split_once("?>").map(|(_, rest)| rest.trim_start())
     })?;
     let at = known.rfind(END)?;
-    Some(format!("{BEGIN}{}{entry}\n{}", &known[..at], &known[at..]))
-}
-
-/// Removes characters that XML 1.0 does not allow (section 2.2).
-fn legal(text: &str) -> String {
-    let bad = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
-    text.chars().filter(|&c| !bad(c)).collect()
+    Some(format!("{BEGIN}{}{entry}{}", &known[..at], &known[at..]))
 }
 
 #[cfg(test)]

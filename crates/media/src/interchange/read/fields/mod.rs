@@ -41,13 +41,6 @@ pub struct Options {
     pub all_matches: bool,
 }
 
-impl Options {
-    /// Whether a column is imported by default, although its heading is no valid field name.
-    fn is_optional(&self, heading: &str) -> bool {
-        self.columns.is_empty() && fields::check_name(&label::slug(heading)).is_err()
-    }
-}
-
 /// What an import does.
 #[derive(Debug, Clone)]
 pub struct Plan {
@@ -88,42 +81,6 @@ pub fn plan(
     select: &dyn Fn(&Mentions) -> Vec<Video>,
     options: &Options,
 ) -> Result<Plan, Error> {
-    let full = plan_columns(bytes, select, options, true);
-    let failed = match &full {
-        Ok(full) => {
-            let mut columns = full.report.columns.iter();
-            let has_optional = columns.any(|column| options.is_optional(&column.heading));
-            has_optional.then(|| failed_rows(full))
-        }
-        Err(Error::TooManyValues) => Some((usize::MAX, 0)),
-        Err(_) => None,
-    };
-    let Some(failed) = failed.filter(|counts| *counts != (0, 0)) else {
-        return full;
-    };
-
-    // The optional columns must not make a file or a row fail.
-    let reduced = plan_columns(bytes, select, options, false)?;
-    if failed_rows(&reduced) < failed {
-        Ok(reduced)
-    } else {
-        full
-    }
-}
-
-/// The numbers of invalid and of ambiguous rows.
-fn failed_rows(plan: &Plan) -> (usize, usize) {
-    let rows = &plan.report.rows;
-    let count = |outcome: Outcome| rows.iter().filter(|row| row.outcome == outcome).count();
-    (count(Outcome::Invalid), count(Outcome::Ambiguous))
-}
-
-fn plan_columns(
-    bytes: &[u8],
-    select: &dyn Fn(&Mentions) -> Vec<Video>,
-    options: &Options,
-    with_optional: bool,
-) -> Result<Plan, Error> {
     let table = Table::parse(bytes, |text| Key::of(text).is_some());
     let table = table.map_err(|error| match error {
         super::Error::Unknown => Error::NoKey,
@@ -137,7 +94,7 @@ fn plan_columns(
     let is_used = |column: &usize| table.rows.iter().any(|row| row.cell(*column).is_some());
     let used: Vec<usize> = (0..table.columns.len()).filter(is_used).collect();
     let names = if options.columns.is_empty() {
-        default_columns(&table, &used, options, with_optional, &mut warnings)
+        default_columns(&table, &used, &mut warnings)
     } else {
         chosen_columns(&table, options)?
     };
@@ -221,16 +178,10 @@ fn plan_columns(
 fn default_columns(
     table: &Table,
     used: &[usize],
-    options: &Options,
-    with_optional: bool,
     warnings: &mut Vec<String>,
 ) -> BTreeMap<usize, String> {
-    // Optional columns go last, so that they can't take the name of another column.
-    let mut used = used.to_vec();
-    used.sort_by_cached_key(|index| options.is_optional(&table.columns[*index]));
-
     let mut names = BTreeMap::new();
-    for index in used {
+    for &index in used {
         let heading = &table.columns[index];
         let (key, name) = (Key::of(heading), field_name(heading));
         if matches!(key, Some(Key::Id | Key::File | Key::Name | Key::Folder))
@@ -238,11 +189,7 @@ fn default_columns(
         {
             continue;
         }
-        if !with_optional && options.is_optional(heading) {
-            warnings.push(format!(
-                "Not imported: the column {heading:?}, because with all columns, rows would exceed a limit or contradict each other. Choose which columns to import."
-            ));
-        } else if let Err(error) = add_column(&mut names, index, heading, name) {
+        if let Err(error) = add_column(&mut names, index, heading, name) {
             warnings.push(format!("Not imported: {error}."));
         }
     }

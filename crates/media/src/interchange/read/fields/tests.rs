@@ -165,27 +165,9 @@ fn a_field_that_differs_from_a_key_column_is_a_contradiction() {
 }
 
 #[test]
-fn columns_that_need_labels_never_make_an_import_fail() {
-    // With its artist, the video then has the maximum number of fields.
-    let names: Vec<String> = (1..fields::FIELDS_PER_VIDEO_MAX)
-        .map(|number| format!("f{number}"))
-        .collect();
-    let names = names.join(",");
-
-    for text in [
-        format!("Name,Сцена,{names}\nInterview,1,{names}"),
-        format!("Name,Take,Сцена\nInterview,1,{}", "x".repeat(401)),
-        "Name,Take,Сцена\nInterview,1,a\nInterview,1,b".to_owned(),
-        "Name,Größe,Grosse\nInterview,1,2".to_owned(),
-    ] {
-        let now = planned(&text, &Options::default());
-        assert_eq!(failed_rows(&now), (0, 0), "{text}");
-        assert_eq!(now.changes.len(), 1, "{text}");
-        assert_eq!(now.report.warnings.len(), 1, "{text}");
-    }
-
-    let unrelated = planned("Name,Сцена\nInterview,1\nC0001,2", &Options::default());
-    assert_eq!(outcomes(&unrelated), [Outcome::Changed, Outcome::Ambiguous]);
+fn a_column_in_another_script_is_imported_like_any_other() {
+    let plan = planned("Name,Сцена\nInterview,1\nC0001,2", &Options::default());
+    assert_eq!(outcomes(&plan), [Outcome::Changed, Outcome::Ambiguous]);
 }
 
 #[test]
