@@ -73,36 +73,22 @@ async function measure(which) {
   };
   await until("the film plays", isPlayable, 120, 20);
   figures["film plays"] = since();
-  const { id, hls_url } = await until(
-    "the film is ready",
-    async () => {
-      const found = await video();
-      return found.status === "ready" && found;
-    },
-    300,
-    50,
-  );
+  const { id, hls_url } = await until("the film is ready", async () => {
+    const found = await video();
+    return found.status === "ready" && found;
+  }, 300, 50);
   figures["film is ready"] = since();
   await pause(2000);
 
   const made = async (kind, thing) => {
-    await until(
-      `${kind} are made`,
-      async () => (await fetchJson(`${api}/${kind}/${thing.id}`)).status === "ready",
-      120,
-      10,
-    );
+    await until(`${kind} are made`, async () => (await fetchJson(`${api}/${kind}/${thing.id}`)).status === "ready", 120, 10);
   };
   for (const mode of ["instant", "smart", "encode"]) {
     const cut = { in_frame: 20, out_frame: 140, mode, render: true };
-    figures[`subclip of 4 s, ${mode}`] = await seconds(async () =>
-      made("clips", await post(`/videos/${id}/clips`, cut)),
-    );
+    figures[`subclip of 4 s, ${mode}`] = await seconds(async () => made("clips", await post(`/videos/${id}/clips`, cut)));
   }
   const preset = "prores-proxy";
-  figures[`edit proxy, ${preset}`] = await seconds(async () =>
-    made("proxies", await post(`/videos/${id}/proxies`, { preset })),
-  );
+  figures[`edit proxy, ${preset}`] = await seconds(async () => made("proxies", await post(`/videos/${id}/proxies`, { preset })));
 
   const agent = new http.Agent({ keepAlive: true, maxSockets: 16 });
   const get = (url) =>
@@ -127,9 +113,7 @@ async function measure(which) {
     await work();
     return cpuSeconds(node.child.pid) - before;
   };
-  figures["50 short videos are ready"] = await seconds(() =>
-    run(which, ["upload", "--wait", "--server", node.url, shorts]),
-  );
+  figures["50 short videos are ready"] = await seconds(() => run(which, ["upload", "--wait", "--server", node.url, shorts]));
   await pause(1000);
   figures["CPU for 5000 segments"] = await nodeCpu(() => many(segment, 5000));
   figures["CPU for 2000 lists of 50"] = await nodeCpu(() => many(`${api}/videos?limit=50`, 2000));
@@ -151,10 +135,7 @@ async function measure(which) {
 const results = { old: [], new: [] };
 for (let round = 1; round <= rounds; round += 1) {
   // In turns, since whoever is measured second finds the disk still busy.
-  const turns = [
-    ["old", older],
-    ["new", program],
-  ];
+  const turns = [["old", older], ["new", program]];
   for (const [name, which] of round % 2 ? turns : turns.toReversed()) {
     await run("sync", []);
     await pause(3000);

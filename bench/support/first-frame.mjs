@@ -9,13 +9,13 @@ import { once } from "node:events";
 import { cpus, loadavg } from "node:os";
 import { basename } from "node:path";
 import { createInterface } from "node:readline";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
 import { fetchJson } from "../../tests/support/api.mjs";
 import { readArguments } from "../../tests/support/arguments.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
 import { start } from "../../tests/support/process.mjs";
 import { median } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
-import { openBrowser } from "../../web/e2e/support/browser.mjs";
 
 const [, program, clip, rounds = "3"] = readArguments("first-frame.mjs PROGRAM CLIP [ROUNDS]");
 const GOAL_S = 1.5;

@@ -6,7 +6,17 @@ import { execFileSync } from "node:child_process";
 import { closeSync, cpSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fetchJson, isOk } from "./api.mjs";
-import { atExit, freePort, isRunning, killNow, removeFolder, run, start, stop, temporaryFolder } from "./process.mjs";
+import {
+  atExit,
+  freePort,
+  isRunning,
+  killNow,
+  removeFolder,
+  run,
+  start,
+  stop,
+  temporaryFolder,
+} from "./process.mjs";
 import { pause, until } from "./wait.mjs";
 
 // A shell may have these for another node.
@@ -143,11 +153,7 @@ export class TestNode {
       // The first release has no format levels.
       if (answer.status === 404) return true;
       // The CLI needs no token, because it uses the node's Unix socket.
-      if (answer.status === 401)
-        return finalise().then(
-          ({ stdout }) => JSON.parse(stdout).next === null,
-          () => false,
-        );
+      if (answer.status === 401) return finalise().then(({ stdout }) => JSON.parse(stdout).next === null, () => false);
       return answer.ok && (await answer.json()).next === null;
     });
   }

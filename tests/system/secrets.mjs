@@ -6,7 +6,7 @@
 // @setup test
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";

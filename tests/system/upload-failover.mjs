@@ -34,7 +34,11 @@ let token = null;
 const isSource = async (url, video, file) => {
   const headers = token ? { authorization: `Bearer ${token}` } : {};
   const answer = await fetch(`${url}/api/v1/videos/${video}/original`, { headers });
-  assert.equal(sha256(Buffer.from(await answer.arrayBuffer())), file.sha256, "the original is its source");
+  assert.equal(
+    sha256(Buffer.from(await answer.arrayBuffer())),
+    file.sha256,
+    "the original is its source",
+  );
 };
 
 /** Returns how many bytes were acknowledged when the node was killed, and where the next node continued. */
@@ -59,7 +63,10 @@ const command = async (cluster) => {
   }
   const [code] = await ended;
   assert.equal(code, 0, "the command succeeds");
-  assert.ok(dead && done && resumed !== null, "the upload was interrupted, and went on");
+  assert.ok(
+    dead && done && resumed !== null,
+    "the upload was interrupted, and went on",
+  );
   assert.notEqual(done.node, dead);
   await isSource(cluster.node(done.node).url, done.video, file);
   return { dead, size, safe, resumed };
@@ -102,8 +109,7 @@ const inPage = async (cluster, browser, home, comeBack) => {
   const dead = NAMES[0];
   let interrupt;
   const interrupted = new Promise((resolve) => (interrupt = resolve));
-  const hold = (route) =>
-    Number(route.request().headers()["upload-offset"]) > 0 ? interrupt(route) : route.fallback();
+  const hold = (route) => (Number(route.request().headers()["upload-offset"]) > 0 ? interrupt(route) : route.fallback());
   await page.route("**/uploads/*", hold);
   await page.getByTestId("file-picker").setInputFiles(file.path);
   const row = page.locator(".upload-row").first();
@@ -116,7 +122,9 @@ const inPage = async (cluster, browser, home, comeBack) => {
     await pause(AWAY_MS);
     await comeBack();
   }
-  await page.locator(".upload-row[data-phase=done]").waitFor({ timeout: 60_000 });
+  await page
+    .locator(".upload-row[data-phase=done]")
+    .waitFor({ timeout: 60_000 });
   await isSource(sent.at(-1).to, await row.getAttribute("data-video"), file);
   await context.close();
   const { offset: resumed, to } = sent[before];

@@ -57,9 +57,7 @@ try {
   createGroup("try");
   removeGroups();
 } catch (error) {
-  console.error(
-    `!! SKIPPED: the kernel gives no shares of the processors here (${error.code ?? error.message}); run as root`,
-  );
+  console.error(`!! SKIPPED: the kernel gives no shares of the processors here (${error.code ?? error.message}); run as root`);
   process.exit(3);
 }
 
@@ -115,16 +113,7 @@ for (const count of counts) {
   const wall = await measure(count);
   walls.set(count, wall);
   const alone = walls.get(1);
-  const gained =
-    alone && count > 1
-      ? `, efficiency ${(alone / count / wall).toFixed(2)}${count === 4 ? " (wanted: 0.85)" : ""}`
-      : "";
-  console.log(
-    `${count} ${count === 1 ? "node" : "nodes"} of ${share} processors each: ready after ${wall.toFixed(1)} s${gained}`,
-  );
+  const gained = alone && count > 1 ? `, efficiency ${(alone / count / wall).toFixed(2)}${count === 4 ? " (wanted: 0.85)" : ""}` : "";
+  console.log(`${count} ${count === 1 ? "node" : "nodes"} of ${share} processors each: ready after ${wall.toFixed(1)} s${gained}`);
 }
-console.log(
-  `load of the machine: ${loadavg()
-    .map((load) => load.toFixed(1))
-    .join(" ")}`,
-);
+console.log(`load of the machine: ${loadavg().map((load) => load.toFixed(1)).join(" ")}`);

@@ -53,8 +53,7 @@ const library = async (videos) => {
   };
 };
 
-const residentBytes = ({ pid }) =>
-  1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))[1]);
+const residentBytes = ({ pid }) => 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))[1]);
 
 /** Seconds until the first health check and the first list are answered, and the memory then. */
 const startOf = async (node, videos) => {

@@ -22,7 +22,11 @@ import { median } from "../../../tests/support/statistics.mjs";
 process.chdir(join(import.meta.dirname, "../../.."));
 const [program = "target/release/reelmesh"] = process.argv.slice(2);
 const runs = Number(process.env.RUNS ?? 5);
-const chromium = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find(existsSync);
+const chromium = [
+  "/usr/bin/chromium",
+  "/usr/bin/chromium-browser",
+  "/usr/bin/google-chrome",
+].find(existsSync);
 const AUDITS = {
   "first paint ms": "first-contentful-paint",
   "largest paint ms": "largest-contentful-paint",
@@ -73,31 +77,49 @@ function report(url, slowdown) {
     "--output=json",
     `--output-path=${out}`,
   ];
-  execFileSync("npm", ["exec", "--yes", "--package=lighthouse@12.8.2", "--", "lighthouse", ...options], {
-    env: {
-      ...process.env,
-      CHROME_PATH: process.env.CHROME_PATH ?? chromium,
+  execFileSync(
+    "npm",
+    [
+      "exec",
+      "--yes",
+      "--package=lighthouse@12.8.2",
+      "--",
+      "lighthouse",
+      ...options,
+    ],
+    {
+      env: {
+        ...process.env,
+        CHROME_PATH: process.env.CHROME_PATH ?? chromium,
+      },
+      stdio: ["ignore", "ignore", "inherit"],
     },
-    stdio: ["ignore", "ignore", "inherit"],
-  });
+  );
   return JSON.parse(readFileSync(out, "utf8"));
 }
 
 const { benchmarkIndex } = report(pages.library, 4).environment;
 const slowdown = Math.min(4, Math.max(1, benchmarkIndex / PHONE_INDEX));
-console.log(`benchmark index ${benchmarkIndex}, so the CPU is made ${slowdown.toFixed(1)} times slower`);
+console.log(
+  `benchmark index ${benchmarkIndex}, so the CPU is made ${slowdown.toFixed(1)} times slower`,
+);
 for (const [page, url] of Object.entries(pages)) {
   const reports = [];
   for (let run = 0; run < runs; run += 1) reports.push(report(url, slowdown));
   console.log(`${page}, median of ${runs}:`);
   for (const [name, { title }] of Object.entries(reports[0].categories))
-    console.log(`  ${title.padEnd(18)} ${median(reports.map((each) => each.categories[name].score * 100))}`);
+    console.log(
+      `  ${title.padEnd(18)} ${median(reports.map((each) => each.categories[name].score * 100))}`,
+    );
   for (const [name, audit] of Object.entries(AUDITS))
     console.log(
       `  ${name.padEnd(18)} ${median(reports.map((each) => each.audits[audit].numericValue)).toFixed(audit === "cumulative-layout-shift" ? 3 : 0)}`,
     );
-  console.log(`  ${"benchmark index".padEnd(18)} ${median(reports.map((each) => each.environment.benchmarkIndex))}`);
+  console.log(
+    `  ${"benchmark index".padEnd(18)} ${median(reports.map((each) => each.environment.benchmarkIndex))}`,
+  );
   for (const { id, title, score } of Object.values(reports[0].audits))
-    if (score !== null && score < 0.9 && process.env.VERBOSE) console.log(`    ${id}: ${title}`);
+    if (score !== null && score < 0.9 && process.env.VERBOSE)
+      console.log(`    ${id}: ${title}`);
 }
 await node.remove();

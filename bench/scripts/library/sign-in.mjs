@@ -79,7 +79,9 @@ const all = await Promise.all(
 isOver = true;
 const during = await meanwhile;
 const count = (status) => all.filter((one) => one.status === status).length;
-console.log(`  ${AT_ONCE} people at once            ${count(200)} signed in, ${count(503)} asked to try again`);
+console.log(
+  `  ${AT_ONCE} people at once            ${count(200)} signed in, ${count(503)} asked to try again`,
+);
 console.log(`  lists before              median ${at(before, 0.5)} ms   p99 ${at(before, 0.99)} ms`);
 console.log(`  lists meanwhile           median ${at(during, 0.5)} ms   p99 ${at(during, 0.99)} ms`);
 const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${node.child.pid}/status`, "utf8"));

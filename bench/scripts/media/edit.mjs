@@ -11,7 +11,7 @@
 // @build bench
 // @args target/footage/clip-60s-1080p30.mp4 target/footage/long-gop-60s-1080p30.mp4
 
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { fetchJson } from "../../../tests/support/api.mjs";
@@ -50,10 +50,7 @@ const [sources, presets] = Object.entries({ sources: SOURCES, presets: PRESETS }
 
 const stat = (pid) => readFileSync(`/proc/${pid}/stat`, "latin1").split(") ")[1].split(" ");
 /** CPU seconds of a process and of its finished children. */
-const processor = (pid) =>
-  stat(pid)
-    .slice(11, 15)
-    .reduce((sum, ticks) => sum + Number(ticks), 0) / TICKS;
+const processor = (pid) => stat(pid).slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / TICKS;
 
 /** Peak memory in MiB of any child of `pid` during the measurement. */
 const watch = (pid) => {
@@ -123,9 +120,7 @@ const show = async (name, { file, wall, cpu, memory, walls }, source, first) => 
   return wall;
 };
 const ratio = (name, ours, theirs, most) =>
-  console.log(
-    `  ${name.padEnd(42)} ${(ours / theirs).toFixed(3)} of ffmpeg's wall time${most ? `, at most ${most}` : ""}`,
-  );
+  console.log(`  ${name.padEnd(42)} ${(ours / theirs).toFixed(3)} of ffmpeg's wall time${most ? `, at most ${most}` : ""}`);
 
 // Edit proxies don't use the renditions, so a small one saves time after each upload.
 const settings = only.includes("subclips") ? "" : "[render]\nladder = [{ height = 360, video_kbps = 800 }]";
@@ -214,11 +209,8 @@ const stills = async (source, name) => {
   const ours = await several(worker("stills", source));
   // The same six images of the same frame: the keyframe at one tenth of the file.
   const sizes = [320, 640, 1280];
-  const filter =
-    `[0:v]split=6${sizes.map((_, n) => `[a${n}][b${n}]`).join("")};` +
-    sizes
-      .map((width, n) => `[a${n}]scale=${width}:-2:flags=lanczos[j${n}];[b${n}]scale=${width}:-2:flags=lanczos[w${n}]`)
-      .join(";");
+  const filter = `[0:v]split=6${sizes.map((_, n) => `[a${n}][b${n}]`).join("")};` +
+    sizes.map((width, n) => `[a${n}]scale=${width}:-2:flags=lanczos[j${n}];[b${n}]scale=${width}:-2:flags=lanczos[w${n}]`).join(";");
   const outputs = sizes.flatMap((width, n) => [
     ...["-map", `[j${n}]`, "-frames:v", "1", "-q:v", "4", join(work, `${width}.jpg`)],
     ...["-map", `[w${n}]`, "-frames:v", "1", "-c:v", "libwebp", "-quality", "78", join(work, `${width}.webp`)],
@@ -231,9 +223,7 @@ const stills = async (source, name) => {
     }),
   );
   const line = (what, { wall, cpu, walls }) =>
-    console.log(
-      `  ${what.padEnd(42)} ${wall.toFixed(3).padStart(7)} s wall ${cpu.toFixed(2).padStart(6)} s processor  (${walls})`,
-    );
+    console.log(`  ${what.padEnd(42)} ${wall.toFixed(3).padStart(7)} s wall ${cpu.toFixed(2).padStart(6)} s processor  (${walls})`);
   line(`posters, six files, ${name}`, ours);
   line("ffmpeg, the same six files", theirs);
   ratio("posters", ours.wall, theirs.wall, 0.8);
@@ -244,27 +234,12 @@ const stills = async (source, name) => {
   const sheet = await several(() =>
     measured(process.pid, async () => {
       const tiles = "scale=192:108,tile=10x6";
-      await run("ffmpeg", [
-        "-v",
-        "error",
-        "-y",
-        "-skip_frame",
-        "nokey",
-        "-i",
-        source,
-        "-vf",
-        tiles,
-        "-frames:v",
-        "1",
-        join(work, "sheet.jpg"),
-      ]);
+      await run("ffmpeg", ["-v", "error", "-y", "-skip_frame", "nokey", "-i", source, "-vf", tiles, "-frames:v", "1", join(work, "sheet.jpg")]);
       return {};
     }),
   );
   line("ffmpeg, a sheet of key pictures", sheet);
-  console.log(
-    `  ${"sprite sheet, processor time".padEnd(42)} ${((within.cpu - without.cpu) / sheet.cpu).toFixed(2)} of ffmpeg's, at most 0.6`,
-  );
+  console.log(`  ${"sprite sheet, processor time".padEnd(42)} ${((within.cpu - without.cpu) / sheet.cpu).toFixed(2)} of ffmpeg's, at most 0.6`);
 };
 
 console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}`);

@@ -137,7 +137,11 @@ const kinds = only.split(",");
 for (const count of CONNECTIONS) {
   const title = (kind) => `${kind}, ${count} connection${count > 1 ? "s" : ""}`;
   if (kinds.includes("h1"))
-    duel(title("HTTP/1.1"), ["reelmesh", () => wrk(node.url + path, count)], ["nginx", () => wrk(nginx + path, count)]);
+    duel(
+      title("HTTP/1.1"),
+      ["reelmesh", () => wrk(node.url + path, count)],
+      ["nginx", () => wrk(nginx + path, count)],
+    );
   if (kinds.includes("h2"))
     duel(
       title("HTTP/2 in TLS"),

@@ -24,9 +24,7 @@ export const killRendering = async ({ cluster, rounds, random, complain, quantil
   const running = async () => {
     for (const node of cluster.nodes) {
       const jobs = await cluster.json(node, "/api/v1/jobs?limit=100", 2000);
-      const job = jobs?.items.find(
-        (job) => job.state === "running" && job.video === id && job.kind.startsWith("piece"),
-      );
+      const job = jobs?.items.find((job) => job.state === "running" && job.video === id && job.kind.startsWith("piece"));
       if (job?.node) return cluster.node(job.node);
     }
     return undefined;
@@ -42,14 +40,10 @@ export const killRendering = async ({ cluster, rounds, random, complain, quantil
     // Other nodes must take over its jobs within 20 s, without any user action.
     const other = cluster.nodes.find((node) => node !== victim);
     const lost = await cluster.json(other, "/api/v1/jobs?limit=100");
-    const orphans = lost.items
-      .filter((job) => job.state === "running" && job.node === victim.name)
-      .map((job) => job.id);
+    const orphans = lost.items.filter((job) => job.state === "running" && job.node === victim.name).map((job) => job.id);
     const areTaken = async () => {
       const jobs = await cluster.json(other, "/api/v1/jobs?limit=200");
-      return !jobs?.items.some(
-        (job) => orphans.includes(job.id) && job.state === "running" && job.node === victim.name,
-      );
+      return !jobs?.items.some((job) => orphans.includes(job.id) && job.state === "running" && job.node === victim.name);
     };
     if (orphans.length > 0) await eventually(areTaken, 60, 200);
     if (orphans.length > 0) took.push(performance.now() - since);
@@ -79,7 +73,5 @@ export const killRendering = async ({ cluster, rounds, random, complain, quantil
     if (frames !== video.duration_frames)
       complain(`${rendition.name} has ${frames} pictures, the source ${video.duration_frames}`);
   }
-  figures.push(
-    `a video whose node was killed ${took.length} times while it rendered: ready, ${video.renditions.length} renditions of ${video.duration_frames} pictures each`,
-  );
+  figures.push(`a video whose node was killed ${took.length} times while it rendered: ready, ${video.renditions.length} renditions of ${video.duration_frames} pictures each`);
 };

@@ -46,21 +46,10 @@ export const wrongClock = async ({ cluster, writers, complain, figures }) => {
   await wrong.stop();
   await wrong.start();
   await writers.next(performance.now(), null);
-  const token = await cluster.run(
-    "--json",
-    "token",
-    "create",
-    "--role=voter",
-    "--valid-for",
-    "1h",
-    "--server",
-    first.url,
-  );
+  const token = await cluster.run("--json", "token", "create", "--role=voter", "--valid-for", "1h", "--server", first.url);
   const expires = Date.parse(JSON.parse(token).expires_at) - Date.now();
   if (Math.abs(expires) > DAY_MS) complain(`a join token for an hour ends in ${Math.round(expires / 1000)} s`);
-  figures.push(
-    `a node 400 days ahead: it led ${turns < 6 ? "after" : "in none of"} ${turns} hand-overs, new videos are ${Math.round(ahead / 1000)} s ahead`,
-  );
+  figures.push(`a node 400 days ahead: it led ${turns < 6 ? "after" : "in none of"} ${turns} hand-overs, new videos are ${Math.round(ahead / 1000)} s ahead`);
 };
 
 /**
@@ -104,9 +93,7 @@ export const missingMount = async ({ cluster, complain, clip, figures }) => {
   if (!ready) return complain("the video is not ready after the origin was mounted again");
   const playlist = await fetch(new URL(ready.hls_url, first.url));
   if (!playlist.ok) complain(`the playlist of the video is answered ${playlist.status}`);
-  figures.push(
-    `a video that waited for its origin: ready ${Math.round((performance.now() - since) / 1000)} s after the mount`,
-  );
+  figures.push(`a video that waited for its origin: ready ${Math.round((performance.now() - since) / 1000)} s after the mount`);
 };
 
 /** Two of three nodes are lost: the third must stay readable, and report its state to load balancers. */

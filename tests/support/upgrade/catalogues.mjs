@@ -27,14 +27,14 @@ export const indexOfBackup = (bytes) => {
 /** The records of a backup, without its checksums and blocks. */
 const recordsOf = (bytes) => {
   const blocks = [];
-  for (let at = 12; at + 8 <= bytes.length; ) {
+  for (let at = 12; at + 8 <= bytes.length;) {
     const length = bytes.readUInt32LE(at);
     if (length === 0) break;
     blocks.push(bytes.subarray(at + 8, at + 8 + length));
     at += 8 + length;
   }
   const [all, records] = [Buffer.concat(blocks), []];
-  for (let at = 0; at < all.length; ) {
+  for (let at = 0; at < all.length;) {
     const length = all.readUInt32LE(at);
     records.push(all.subarray(at + 4, at + 4 + length));
     at += 4 + length;

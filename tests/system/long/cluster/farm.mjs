@@ -19,11 +19,7 @@ import { TestCluster, TestNode } from "../../../support/node.mjs";
 import { run } from "../../../support/process.mjs";
 import { until } from "../../../support/wait.mjs";
 
-const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N] [--seconds N]", {
-  workers: 6,
-  films: 4,
-  seconds: 40,
-});
+const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N] [--seconds N]", { workers: 6, films: 4, seconds: 40 });
 
 // The voters render at another time of the day, so that all work is left to the workers.
 const hour = (later) => `${String((new Date().getUTCHours() + later) % 24).padStart(2, "0")}:00`;
@@ -99,16 +95,10 @@ await lost.kill();
 const after = await placed();
 for (const video of [...films, before.video, after.video]) await until("a film is ready", isReady(video), 1200);
 const used = new Set((await Promise.all(films.map(jobs))).flat().map(({ node }) => node));
-assert.ok(
-  workers.every(({ name }) => used.has(name)),
-  `all workers took a part: ${[...used]}`,
-);
+assert.ok(workers.every(({ name }) => used.has(name)), `all workers took a part: ${[...used]}`);
 // A worker leaves like any other node.
 const gone = workers.pop();
-for (const words of [
-  ["drain", gone.name],
-  ["remove", gone.name],
-])
+for (const words of [["drain", gone.name], ["remove", gone.name]])
   await cluster.run("nodes", ...words, "--server", voters.at(-1).url);
 assert.ok(!(await nodes()).some(({ name }) => name === gone.name));
 console.log(

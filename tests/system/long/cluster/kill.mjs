@@ -23,12 +23,7 @@ import { start } from "../../../support/process.mjs";
 import { pause } from "../../../support/wait.mjs";
 
 const usage = "kill.mjs PROGRAM [--kills N] [--seed N] [--seconds N] [--file FILE]...";
-const [{ kills, seed, seconds, file: given }, program] = readArguments(usage, {
-  kills: 50,
-  seed: 1,
-  seconds: 4,
-  file: [],
-});
+const [{ kills, seed, seconds, file: given }, program] = readArguments(usage, { kills: 50, seed: 1, seconds: 4, file: [] });
 
 // The times of the kills depend on the seed.
 const { random, between } = seeded(seed);

@@ -14,8 +14,6 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join, resolve } from "node:path";
-import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
-import { choosePassword } from "../../../../web/e2e/support/page.mjs";
 import { isOk } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
 import { TestNode } from "../../../support/node.mjs";
@@ -23,6 +21,8 @@ import { installPackages } from "../../../support/packages.mjs";
 import { freePort, run } from "../../../support/process.mjs";
 import { createSignedCertificate, startNginx } from "../../../support/proxy.mjs";
 import { until } from "../../../support/wait.mjs";
+import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
+import { choosePassword } from "../../../../web/e2e/support/page.mjs";
 
 const [, program = "target/debug/reelmesh"] = readArguments("oidc.mjs [PROGRAM]", {});
 const PASSWORD = "correct horse battery";
@@ -75,13 +75,7 @@ const provider = new Provider(issuer, {
   cookies: { keys: ["only for this test"] },
   findAccount: (_, id) => ({
     accountId: id,
-    claims: () => ({
-      sub: id,
-      email: `${id}@studio.example`,
-      email_verified: true,
-      name: id.toUpperCase(),
-      groups: GROUPS[id],
-    }),
+    claims: () => ({ sub: id, email: `${id}@studio.example`, email_verified: true, name: id.toUpperCase(), groups: GROUPS[id] }),
   }),
 });
 // It tells the node about a log-out, whose certificate only this test knows.
@@ -182,13 +176,8 @@ try {
     const other = join(node.folder, "other.toml");
     writeFileSync(other, readFileSync(node.config, "utf8").replace(from, to));
     const env = { ...process.env, SSL_CERT_FILE: authority };
-    const { stdout } = await run(node.program, ["doctor", "--config", other, "--node", "company"], { env }).catch(
-      (error) => error,
-    );
-    return stdout
-      .split("\n")
-      .filter((line) => line.includes("oidc") || line.includes("sign in with"))
-      .join("\n");
+    const { stdout } = await run(node.program, ["doctor", "--config", other, "--node", "company"], { env }).catch((error) => error);
+    return stdout.split("\n").filter((line) => line.includes("oidc") || line.includes("sign in with")).join("\n");
   };
   assert.match(await doctor("", ""), /users can sign in with/);
   assert.match(await doctor('client_id = "reelmesh"', 'client_id = "reel"'), /oidc\.client_id: /);

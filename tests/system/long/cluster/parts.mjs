@@ -11,7 +11,7 @@
 // @covers node/storage/src/blob node/render/src/task crates/worker/src/input
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
@@ -88,9 +88,7 @@ await watching;
 const { items } = await api(`jobs?video=${video}&limit=200`);
 const pieces = items.filter(({ kind }) => kind.startsWith("piece"));
 const { generation, duration_frames: allFrames } = await api(`videos/${video}`);
-const lists = readdirSync(join(cluster.folder, "origin"), { recursive: true }).filter((name) =>
-  name.includes(generation),
-);
+const lists = readdirSync(join(cluster.folder, "origin"), { recursive: true }).filter((name) => name.includes(generation));
 /** Frames of a piece, as the list of its segments in the origin says. */
 const framesOf = ({ kind }) => {
   const name = lists.find((name) => name.includes(kind) && name.endsWith(".json"));
@@ -117,10 +115,7 @@ for (const { node, own, share, fetched } of shares) {
   );
   assert.ok(fetched <= sizeBytes * (share + BESIDE) + 2 * own * CHUNK, "no more than it renders, and a tenth");
 }
-assert.ok(
-  shares.some(({ own }) => own > 0),
-  "others took a part",
-);
+assert.ok(shares.some(({ own }) => own > 0), "others took a part");
 
 if (given.again === "yes") {
   const before = await published(video);

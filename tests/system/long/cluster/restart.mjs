@@ -83,11 +83,7 @@ let left = await outdated();
 assert.deepEqual(left, NAMES);
 while (left.length > 0) {
   const before = left;
-  await until(
-    `one of ${before} has the new program`,
-    async () => (left = await outdated()).length < before.length,
-    120,
-  );
+  await until(`one of ${before} has the new program`, async () => (left = await outdated()).length < before.length, 120);
   assert.equal(left.length, before.length - 1, "one node at a time");
   const [node] = before.filter((name) => !left.includes(name));
   await cluster.node(node).ready();
@@ -95,9 +91,7 @@ while (left.length > 0) {
 }
 stop.abort();
 const [written, played] = [await writing, await playing];
-say(
-  `${written.done} changes, longest wait ${written.longest} ms; ${played.done} playlists, longest wait ${played.longest} ms`,
-);
+say(`${written.done} changes, longest wait ${written.longest} ms; ${played.done} playlists, longest wait ${played.longest} ms`);
 const { filename } = await fetchJson(`${urls[0]}/api/v1/videos/${video}`);
 assert.ok(Number.parseInt(filename, 10) >= written.done, `${filename} after ${written.done} changes`);
 

@@ -55,7 +55,10 @@ const upload = async (name, trouble) => {
     const said = JSON.parse(line);
     if (said.event === "retry") seen.retries += 1;
     if (said.event === "opened") {
-      assert.ok(said.resumed_bytes >= seen.safe, "what was acknowledged is there");
+      assert.ok(
+        said.resumed_bytes >= seen.safe,
+        "what was acknowledged is there",
+      );
       seen.opened += 1;
     }
     if (said.event === "uploaded") seen.done = said;

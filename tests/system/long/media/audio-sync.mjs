@@ -59,15 +59,7 @@ for (const [number, { name, start }] of TAKES.entries()) {
   // Samples since midnight, at 48 kHz: 10 o'clock.
   const clock = ["-write_bext", "1", "-metadata", "time_reference=1728000000"];
   const stereo = "[0]aresample=48000,pan=stereo|c0=c0|c1=0.5*c0";
-  await ffmpeg(
-    ...raw(spoken),
-    "-filter_complex",
-    stereo,
-    "-c:a",
-    "pcm_s24le",
-    ...(hasClock ? clock : []),
-    file(`${name}.wav`),
-  );
+  await ffmpeg(...raw(spoken), "-filter_complex", stereo, "-c:a", "pcm_s24le", ...(hasClock ? clock : []), file(`${name}.wav`));
   const picture = ["-f", "lavfi", "-i", `testsrc2=s=320x180:r=25:d=${SHOT},hue=h=${90 * number}`];
   const video = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p"];
   if (hasClock) {
@@ -75,24 +67,10 @@ for (const [number, { name, start }] of TAKES.entries()) {
     continue;
   }
   // Far from the microphone: quiet, with echoes and noise.
-  const room =
-    "[1]aresample=48000,volume=0.3,aecho=0.8:0.7:40|77:0.4|0.3[far];[far][2]amix=2:duration=shortest:normalize=0[heard]";
+  const room = "[1]aresample=48000,volume=0.3,aecho=0.8:0.7:40|77:0.4|0.3[far];[far][2]amix=2:duration=shortest:normalize=0[heard]";
   const noise = ["-f", "lavfi", "-i", `anoisesrc=a=0.01:r=48000:d=${SHOT}`];
   const heard = ["-ss", `${start}`, ...raw(spoken), ...noise, "-filter_complex", room];
-  await ffmpeg(
-    ...picture,
-    ...heard,
-    "-map",
-    "0:v",
-    "-map",
-    "[heard]",
-    "-t",
-    `${SHOT}`,
-    ...video,
-    "-c:a",
-    "aac",
-    file(`${name}.mp4`),
-  );
+  await ffmpeg(...picture, ...heard, "-map", "0:v", "-map", "[heard]", "-t", `${SHOT}`, ...video, "-c:a", "aac", file(`${name}.mp4`));
 }
 
 const node = await TestNode.create(readArguments("audio-sync.mjs PROGRAM", {})[1], "takes");
@@ -123,22 +101,7 @@ for (const { video, recording, found_by: foundBy } of await used()) {
   await run(process.execPath, [join(import.meta.dirname, "../../../../scripts/lint-hls.mjs"), node.url + url]);
   // The first AAC frame of the sound begins up to 21 ms after the first picture.
   const inPlace = "aresample=async=1:first_pts=0";
-  await ffmpeg(
-    "-copyts",
-    "-i",
-    node.url + url,
-    "-map",
-    "0:a:0",
-    "-af",
-    inPlace,
-    "-ac",
-    "1",
-    "-ar",
-    `${RATE}`,
-    "-f",
-    "s16le",
-    file("heard.raw"),
-  );
+  await ffmpeg("-copyts", "-i", node.url + url, "-map", "0:a:0", "-af", inPlace, "-ac", "1", "-ar", `${RATE}`, "-f", "s16le", file("heard.raw"));
   const late = delay(samplesOf(file("heard.raw")), samplesOf(file(`${name}.raw`)), Math.round(start * RATE));
   say(`${video.filename} plays with ${recording.filename}, ${((1000 * late) / RATE).toFixed(2)} ms late`);
   assert.ok(Math.abs(late) <= RATE / 1000, "within a millisecond");
@@ -147,17 +110,10 @@ for (const { video, recording, found_by: foundBy } of await used()) {
   const [clip, proxy] = [file(`${name}-clip.mov`), file(`${name}-proxy.mov`)];
   node.command(["subclips", "create", video.id, "--in", "100", "--out", "300", "-o", clip]);
   node.command(["proxies", "create", video.id, "--preset", "with-sound", "-o", proxy]);
-  for (const [path, from] of [
-    [clip, 4],
-    [proxy, 0],
-  ]) {
+  for (const [path, from] of [[clip, 4], [proxy, 0]]) {
     const track = name === "timecode" ? 0 : 1;
     await ffmpeg("-i", path, "-map", `0:a:${track}`, "-ac", "1", "-ar", `${RATE}`, "-f", "s16le", file("heard.raw"));
-    const lateInFile = delay(
-      samplesOf(file("heard.raw")),
-      samplesOf(file(`${name}.raw`)),
-      Math.round((start + from) * RATE),
-    );
+    const lateInFile = delay(samplesOf(file("heard.raw")), samplesOf(file(`${name}.raw`)), Math.round((start + from) * RATE));
     assert.ok(Math.abs(lateInFile) <= RATE / 1000, `${path}: ${lateInFile} samples late`);
   }
   say(`the subclip and the edit proxy of ${video.filename} have it too`);

@@ -55,19 +55,7 @@ const makeNewFilm = async (name, seconds) => {
 const makeBroken = async () => {
   const names = ["text.mp4", "rest.mp4", "bitmap.mp4", "half.mp4"];
   await writeFile(film("text.mp4"), `This is no film, and number ${made}.\n`.repeat(1000));
-  await ffmpeg(
-    "-f",
-    "lavfi",
-    "-i",
-    "testsrc2=d=1",
-    "-frames:v",
-    "1",
-    "-c:v",
-    "bmp",
-    "-f",
-    "image2pipe",
-    film("bitmap.mp4"),
-  );
+  await ffmpeg("-f", "lavfi", "-i", "testsrc2=d=1", "-frames:v", "1", "-c:v", "bmp", "-f", "image2pipe", film("bitmap.mp4"));
   const whole = await readFile(film(await makeNewFilm("half.mp4", 4)));
   await writeFile(film("half.mp4"), whole.subarray(0, whole.length / 2));
   await writeFile(film("rest.mp4"), whole.subarray(whole.length / 2));
@@ -152,11 +140,7 @@ const damagedOriginal = async () => {
   const list = await fetch(`${node.url}/api/v1/videos/${id}/original.mhl`);
   check("nor is it vouched for", !list.ok, `(${list.status})`);
   const { warnings } = await get("/readyz");
-  check(
-    "/readyz names it",
-    warnings.some((text) => text.includes("good-alone-1.mp4")),
-    warnings.join(" "),
-  );
+  check("/readyz names it", warnings.some((text) => text.includes("good-alone-1.mp4")), warnings.join(" "));
 
   await upload(file);
   check("sent again, it is whole again", isRight(await download(id)));

@@ -18,11 +18,9 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { Agent, get as httpGet } from "node:http";
 import { createRequire } from "node:module";
+import { Agent, get as httpGet } from "node:http";
 import { join, resolve } from "node:path";
-import { lint } from "../../../../scripts/hls/rules.mjs";
-import { makeNumbered } from "../../../../web/e2e/support/numbered.mjs";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
 import { makeReel, withOneKeyframe } from "../../../support/files.mjs";
@@ -30,11 +28,10 @@ import { TestNode } from "../../../support/node.mjs";
 import { freePort, run, start, stop, temporaryFolder } from "../../../support/process.mjs";
 import { createCertificate, nginxCacheConfig, startNginx } from "../../../support/proxy.mjs";
 import { pause, until } from "../../../support/wait.mjs";
+import { lint } from "../../../../scripts/hls/rules.mjs";
+import { makeNumbered } from "../../../../web/e2e/support/numbered.mjs";
 
-const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments(
-  "cdn.mjs",
-  { short: false },
-);
+const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs", { short: false });
 const program = resolve(given);
 const wanted = only.split(",");
 const work = temporaryFolder("cdn");
@@ -47,9 +44,7 @@ function fetchRaw(url, headers = {}) {
     const request = httpGet(url, { agent, headers }, (response) => {
       const parts = [];
       response.on("data", (part) => parts.push(part));
-      response.on("end", () =>
-        done({ status: response.statusCode, headers: response.headers, bytes: Buffer.concat(parts) }),
-      );
+      response.on("end", () => done({ status: response.statusCode, headers: response.headers, bytes: Buffer.concat(parts) }));
       response.on("error", fail);
     });
     // A server may close a connection at the moment of its reuse; nginx does so after 1000 requests.
@@ -97,16 +92,7 @@ async function azure() {
   const listen = await freePort();
   const folder = join(work, "azurite");
   const main = "target/tools/azurite/node_modules/azurite/dist/src/blob/main.js";
-  const args = [
-    "--silent",
-    "--skipApiVersionCheck",
-    "--location",
-    folder,
-    "--blobHost",
-    "127.0.0.1",
-    "--blobPort",
-    `${listen}`,
-  ];
+  const args = ["--silent", "--skipApiVersionCheck", "--location", folder, "--blobHost", "127.0.0.1", "--blobPort", `${listen}`];
   const child = start(process.execPath, [main, ...args]);
   const base = `http://127.0.0.1:${listen}/${ACCOUNT}`;
   const make = () => {
@@ -179,19 +165,7 @@ async function varnish(node) {
   vcl = vcl.replace('.port = "8080";', `.port = "${port}";`).replace('.host = "127.0.0.1";', `.host = "${host}";`);
   const file = join(work, `varnish-${listen}.vcl`);
   writeFileSync(file, vcl);
-  const args = [
-    "-F",
-    "-n",
-    folder,
-    "-f",
-    file,
-    "-a",
-    `127.0.0.1:${listen}`,
-    "-s",
-    "malloc,256m",
-    "-p",
-    "thread_pool_min=200",
-  ];
+  const args = ["-F", "-n", folder, "-f", file, "-a", `127.0.0.1:${listen}`, "-s", "malloc,256m", "-p", "thread_pool_min=200"];
   // As root, Varnish drops its privileges and could not read the folder, so turn its sandbox off.
   if (process.getuid() === 0) args.unshift("-j", "none");
   const child = start("varnishd", args);
@@ -290,9 +264,7 @@ async function outage(front, node, { lists, files }, unseen) {
   }
   const { status } = await fetchRaw(front.base + unseen);
   assert.ok(status >= 502 && status <= 504, `an unseen segment while the node is away: ${status}`);
-  say(
-    `${front.name}: the node is dead: ${served} of ${served} objects that were seen are served, an unseen one answers ${status}`,
-  );
+  say(`${front.name}: the node is dead: ${served} of ${served} objects that were seen are served, an unseen one answers ${status}`);
 }
 
 async function publicPlayback(reel) {
@@ -301,10 +273,7 @@ async function publicPlayback(reel) {
     if (open === varnish) await node.start();
     const front = await open(node);
     const seen = await common(front, node, node.video.hls_url);
-    const unseen = (await journey(node.url, node.video.hls_url, "360p")).files[0].replace(
-      /-[0-9a-f]+\./,
-      "-0123456789abcdef.",
-    );
+    const unseen = (await journey(node.url, node.video.hls_url, "360p")).files[0].replace(/-[0-9a-f]+\./, "-0123456789abcdef.");
     await outage(front, node, seen, unseen);
     await stop(front.child);
   }
@@ -422,7 +391,7 @@ async function rotation(reel) {
  */
 async function withCertificate(reel) {
   if (!process.env.REELMESH_OWN_NETWORK) {
-    const network = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"';
+    const network = "ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec \"$@\"";
     const args = ["-rn", "sh", "-c", network, "sh", process.execPath, process.argv[1], program, "tls"];
     if (options.short) args.push("--short");
     const env = { ...process.env, REELMESH_OWN_NETWORK: "1" };
@@ -442,20 +411,14 @@ async function withCertificate(reel) {
   assert.equal(browser.status, 308, "a browser in plain text is sent to https");
   const encrypted = (site) => {
     assert.ok(site.includes("default http://reelmesh;"));
-    const verified = site
-      .replace("default http://reelmesh;", "default https://reelmesh;")
-      .replaceAll("  # proxy_ssl_", "  proxy_ssl_");
-    return verified
-      .replace("/etc/ssl/certs/ca-certificates.crt", certificate)
-      .replace("reelmesh.example.com", "node.example");
+    const verified = site.replace("default http://reelmesh;", "default https://reelmesh;").replaceAll("  # proxy_ssl_", "  proxy_ssl_");
+    return verified.replace("/etc/ssl/certs/ca-certificates.crt", certificate).replace("reelmesh.example.com", "node.example");
   };
   const fronts = [await nginx(node), await varnish(node), await nginx(node, false, encrypted)];
   for (const [index, front] of fronts.entries()) {
     await answered(front.base + master, 200);
     await lintThrough(front, master);
-    say(
-      `${front.name} in front of a node with a certificate${index === 2 ? ", in TLS and with its name checked" : ""}: it plays`,
-    );
+    say(`${front.name} in front of a node with a certificate${index === 2 ? ", in TLS and with its name checked" : ""}: it plays`);
     await stop(front.child);
   }
   await node.stop();

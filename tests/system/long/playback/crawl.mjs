@@ -18,7 +18,7 @@
 // @covers node/publish/src node/storage/src/origin node/storage/src/edge node/storage/src/playlists
 
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
@@ -29,13 +29,7 @@ import { freePort, killNow, run, start, temporaryFolder } from "../../../support
 import { pause } from "../../../support/wait.mjs";
 
 const usage = "crawl.mjs PROGRAM [--minutes N] [--outage SECONDS] [--backlog VIDEOS] [--seed N] [--origin s3|folder]";
-const [{ minutes, outage: outageSeconds, backlog, seed, origin: kind }, program] = readArguments(usage, {
-  minutes: 5,
-  outage: 60,
-  backlog: 20,
-  seed: 1,
-  origin: "s3",
-});
+const [{ minutes, outage: outageSeconds, backlog, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, outage: 60, backlog: 20, seed: 1, origin: "s3" });
 // The times of the faults depend on the seed.
 const { random, between } = seeded(seed);
 
@@ -77,9 +71,7 @@ const named = (text) => {
 };
 const walk = async (folder) => {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-  const found = await Promise.all(
-    entries.map((entry) => (entry.isDirectory() ? walk(join(folder, entry.name)) : [join(folder, entry.name)])),
-  );
+  const found = await Promise.all(entries.map((entry) => (entry.isDirectory() ? walk(join(folder, entry.name)) : [join(folder, entry.name)])));
   return found.flat();
 };
 const seen = { looks: 0, playlists: 0, names: 0, growing: new Set(), dangling: 0, masters: new Set() };
@@ -188,19 +180,15 @@ try {
         if (before?.ok) {
           const during = await viewing(film.hls_url);
           looks += 1;
-          if (!during.ok || during.count !== before.count)
-            complain(`a viewer of a cached video noticed the outage: ${during.why}`);
+          if (!during.ok || during.count !== before.count) complain(`a viewer of a cached video noticed the outage: ${during.why}`);
         }
         await pause(2000);
       }
       const health = await ask("/readyz");
-      if (!health.ready || !health.warnings?.[0]?.includes("origin"))
-        complain(`/readyz does not tell of the outage: ${JSON.stringify(health)}`);
+      if (!health.ready || !health.warnings?.[0]?.includes("origin")) complain(`/readyz does not tell of the outage: ${JSON.stringify(health)}`);
       startStore();
       faults.outage += 1;
-      say(
-        `the store was away for ${outageSeconds} s; a cached video of ${before?.count ?? 0} objects was watched ${looks} times meanwhile`,
-      );
+      say(`the store was away for ${outageSeconds} s; a cached video of ${before?.count ?? 0} objects was watched ${looks} times meanwhile`);
       say(`  ${health.warnings?.[0]}`);
       continue;
     }
@@ -218,17 +206,10 @@ try {
       const all = await videos().catch(() => []);
       const victim = all.filter((video) => !deleted.has(video.id))[between(0, all.length - 1)];
       if (victim) {
-        const gone = await fetch(`${url}/api/v1/videos/${victim.id}`, {
-          method: "DELETE",
-          signal: AbortSignal.timeout(10_000),
-        }).then(
-          (r) => r.ok,
-          () => false,
-        );
+        const gone = await fetch(`${url}/api/v1/videos/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) }).then((r) => r.ok, () => false);
         if (gone) deleted.add(victim.id);
         // A video in the trash keeps its files.
-        if (gone)
-          await fetch(`${url}/api/v1/trash/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) });
+        if (gone) await fetch(`${url}/api/v1/trash/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) });
       }
     }
   }
@@ -256,12 +237,8 @@ try {
       if (!seenHere.ok) complain(seenHere.why);
     }
   }
-  say(
-    `${uploads} uploads, ${deleted.size} deleted; ${faults.node} kills of the node, ${faults.store} of the store, ${faults.outage} long outages`,
-  );
-  say(
-    `${seen.looks} looks, ${seen.playlists} playlists read, ${seen.names} names looked up, ${seen.growing.size} playlists seen growing, ${watched} objects watched in the end`,
-  );
+  say(`${uploads} uploads, ${deleted.size} deleted; ${faults.node} kills of the node, ${faults.store} of the store, ${faults.outage} long outages`);
+  say(`${seen.looks} looks, ${seen.playlists} playlists read, ${seen.names} names looked up, ${seen.growing.size} playlists seen growing, ${watched} objects watched in the end`);
   say(`${seen.dangling} dangling references`);
   if (seen.masters.size === 0) complain("nothing was published, so nothing was looked at");
   await node.stop();

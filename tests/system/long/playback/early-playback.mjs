@@ -50,9 +50,7 @@ const video = async (name) => (await api("videos")).items.find(({ filename }) =>
 /** Lets the command run for moments only: it would send the film in less than a second. */
 const byCommand = async (film, name) => {
   const began = Date.now();
-  const client = start(program, ["upload", "--json", "--server", node.url, film], {
-    stdio: ["ignore", "ignore", "inherit"],
-  });
+  const client = start(program, ["upload", "--json", "--server", node.url, film], { stdio: ["ignore", "ignore", "inherit"] });
   const sent = once(client, "exit");
   while (client.exitCode === null) {
     const { status, progress_permille } = (await video(name)) ?? { status: "none" };
@@ -80,8 +78,7 @@ const watch = async (by, upload, hertz, filter) => {
   const name = `${by}.mov`;
   const film = await record(name, hertz, filter);
   const began = Date.now();
-  const say = (text) =>
-    console.log(`early-test: by ${by}: ${text} after ${((Date.now() - began) / 1000).toFixed(1)} s`);
+  const say = (text) => console.log(`early-test: by ${by}: ${text} after ${((Date.now() - began) / 1000).toFixed(1)} s`);
   const sent = upload(film, name);
   const isPlayable = async () => {
     const found = await video(name);
@@ -106,14 +103,10 @@ const watch = async (by, upload, hertz, filter) => {
   await sent;
   const atEnd = await place();
   say(`is uploaded, and watched up to ${atEnd.toFixed(1)} s,`);
-  const ready = await until(
-    "it is ready",
-    async () => {
-      const found = await video(name);
-      return found.status === "ready" && found;
-    },
-    300,
-  );
+  const ready = await until("it is ready", async () => {
+    const found = await video(name);
+    return found.status === "ready" && found;
+  }, 300);
   say("is ready");
   assert.notEqual(ready.hls_url, early.hls_url);
   const { items } = await api(`jobs?video=${early.id}&limit=200`);
@@ -141,18 +134,12 @@ const whole = async () => {
   const file = await record("whole.ts", 300, "null", given.seconds * 25);
   const began = Date.now();
   const sent = run(program, ["upload", "--server", node.url, file]);
-  const early = await until(
-    "it plays",
-    async () => {
-      const found = await video("whole.ts");
-      return found?.hls_url ? found : null;
-    },
-    120,
-  );
+  const early = await until("it plays", async () => {
+    const found = await video("whole.ts");
+    return found?.hls_url ? found : null;
+  }, 120);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
-  console.log(
-    `early-test: a video with one keyframe plays after ${seconds} s, ${early.progress_permille / 10} % rendered`,
-  );
+  console.log(`early-test: a video with one keyframe plays after ${seconds} s, ${early.progress_permille / 10} % rendered`);
   assert.deepEqual([early.status, early.seekable], ["rendering", false]);
   const page = await browser.newPage();
   await page.goto(`${node.url}/videos/${early.id}`);
@@ -175,21 +162,14 @@ const stalled = async () => {
   const name = "stalled.mov";
   const page = await browser.newPage();
   const sent = byCommand(await record(name, 740), name);
-  const early = await until(
-    "it has a preview",
-    async () => {
-      const found = await video(name);
-      return found?.hls_url ? found : null;
-    },
-    60,
-  );
+  const early = await until("it has a preview", async () => {
+    const found = await video(name);
+    return found?.hls_url ? found : null;
+  }, 60);
 
   const preview = new URL(".", new URL(early.hls_url, node.url)).href;
   const isSegment = (url) => url.startsWith(preview) && /\.(mp4|m4s)/.test(url);
-  await page.route(
-    (url) => isSegment(url.href),
-    () => {},
-  );
+  await page.route((url) => isSegment(url.href), () => {});
   const requested = page.waitForRequest((request) => isSegment(request.url()));
   await page.goto(`${node.url}/videos/${early.id}`);
   await page.locator("video").waitFor();

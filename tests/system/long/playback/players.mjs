@@ -21,7 +21,6 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { lint } from "../../../../scripts/hls/rules.mjs";
 import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
 import { HEIGHT, makeNumbered, paintedNumber, SHAPE, WIDTH } from "../../../../web/e2e/support/numbered.mjs";
 import { fetchJson } from "../../../support/api.mjs";
@@ -31,6 +30,7 @@ import { installPackages } from "../../../support/packages.mjs";
 import { run, temporaryFolder } from "../../../support/process.mjs";
 import { createCertificate } from "../../../support/proxy.mjs";
 import { until } from "../../../support/wait.mjs";
+import { lint } from "../../../../scripts/hls/rules.mjs";
 
 const [options, program = "target/release/reelmesh", only = "quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles"] =
   readArguments("players.mjs", { "growing-frames": 2400 });
@@ -79,10 +79,7 @@ async function overQuic(node) {
     `--origin-to-force-quic-on=localhost:${quic}`,
   ]);
   try {
-    for (const [port, expected] of [
-      [http, "h2"],
-      [quic, "h3"],
-    ]) {
+    for (const [port, expected] of [[http, "h2"], [quic, "h3"]]) {
       const page = await browser.newPage();
       const answer = await page.goto(`https://localhost:${port}/healthz`);
       assert.equal(answer.status(), 200);
@@ -99,10 +96,7 @@ async function overQuic(node) {
 
 async function upload(base, file) {
   const { stdout } = await run(program, ["upload", file, "--server", base, "--json"]);
-  const lines = stdout
-    .trim()
-    .split("\n")
-    .map((line) => JSON.parse(line));
+  const lines = stdout.trim().split("\n").map((line) => JSON.parse(line));
   const id = lines.map((line) => line.event === "uploaded" && line.video).findLast(Boolean);
   assert.ok(id, stdout);
   return id;
@@ -128,9 +122,7 @@ function harness() {
   const players = {
     async hlsjs(url, lines) {
       engine = new Hls({ startPosition: 0, enableWorker: false });
-      engine.on(Hls.Events.ERROR, (_, data) =>
-        state.errors.push(`${data.type} ${data.details} fatal=${data.fatal} ${data.response?.code ?? ""}`),
-      );
+      engine.on(Hls.Events.ERROR, (_, data) => state.errors.push(`${data.type} ${data.details} fatal=${data.fatal} ${data.response?.code ?? ""}`));
       const parsed = new Promise((done) => engine.once(Hls.Events.MANIFEST_PARSED, done));
       engine.loadSource(url);
       await parsed;
@@ -155,13 +147,8 @@ function harness() {
     open: async (kind, url, lines) => {
       players.level =
         kind === "hlsjs"
-          ? (lines) =>
-              (engine.startLevel = engine.loadLevel = engine.levels.findIndex(({ height }) => height === lines))
-          : (lines) =>
-              engine.selectVariantTrack(
-                engine.getVariantTracks().find(({ height }) => height === lines),
-                false,
-              );
+          ? (lines) => (engine.startLevel = engine.loadLevel = engine.levels.findIndex(({ height }) => height === lines))
+          : (lines) => engine.selectVariantTrack(engine.getVariantTracks().find(({ height }) => height === lines), false);
       await players[kind](url, lines);
     },
     choose: (lines) => players.level(lines),
@@ -169,8 +156,7 @@ function harness() {
       engine.subtitleDisplay = true;
       engine.subtitleTrack = index;
     },
-    shown: () =>
-      [...element.textTracks].flatMap((track) => [...(track.activeCues ?? [])]).map((cue) => cue.text)[0] ?? null,
+    shown: () => [...element.textTracks].flatMap((track) => [...(track.activeCues ?? [])]).map((cue) => cue.text)[0] ?? null,
     read: () => ({
       at: element.currentTime,
       length: element.duration,
@@ -197,9 +183,7 @@ async function openPages() {
     const kind = new URL(request.url, "http://x").searchParams.get("kind");
     const file = files[request.url];
     response.setHeader("content-type", file ? "text/javascript" : "text/html");
-    response.end(
-      file ?? `<!doctype html><video muted width=640 height=360></video><script src="/${kind}.js"></script>`,
-    );
+    response.end(file ?? `<!doctype html><video muted width=640 height=360></video><script src="/${kind}.js"></script>`);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const browser = await openBrowser();
@@ -227,15 +211,11 @@ async function playToEnd(page, kind, rate, limit) {
     return window.test.element.play();
   }, rate);
   let now;
-  await until(
-    () => `${kind} plays to the end, from ${JSON.stringify(now)}`,
-    async () => {
-      now = await read(page);
-      if (now.errors.some((error) => /fatal=true|shaka/.test(error))) quiet(kind, now);
-      return now.ended;
-    },
-    limit,
-  );
+  await until(() => `${kind} plays to the end, from ${JSON.stringify(now)}`, async () => {
+    now = await read(page);
+    if (now.errors.some((error) => /fatal=true|shaka/.test(error))) quiet(kind, now);
+    return now.ended;
+  }, limit);
   return read(page);
 }
 
@@ -250,9 +230,7 @@ async function inBrowser(pages, kind, whole) {
     assert.equal(end.frames, FRAMES, `${kind} decodes every picture of ${lines} lines`);
     assert.ok(end.sound > 0, `${kind} decodes the sound`);
     assert.ok(Math.abs(end.length - seconds(FRAMES)) < 0.05, `${kind} says that it lasts ${end.length} s`);
-    say(
-      `${kind}, ${lines} lines: ${end.frames} of ${FRAMES} pictures decoded (${end.dropped} not shown in time), ${end.waits} stalls`,
-    );
+    say(`${kind}, ${lines} lines: ${end.frames} of ${FRAMES} pictures decoded (${end.dropped} not shown in time), ${end.waits} stalls`);
     await page.close();
   }
   // A seek must show the requested frame.
@@ -264,15 +242,11 @@ async function inBrowser(pages, kind, whole) {
   for (const frame of targets) {
     await page.evaluate((to) => (window.test.element.currentTime = to), seconds(frame) + 0.01);
     let shown;
-    await until(
-      () => `${kind} shows picture ${frame}, not ${JSON.stringify(shown)}`,
-      async () => {
-        const { at, seeking, ready, errors } = await read(page);
-        shown = { picture: await page.evaluate(paintedNumber, SHAPE), at, seeking, ready, errors };
-        return !seeking && ready >= 2 && shown.picture === frame;
-      },
-      30,
-    );
+    await until(() => `${kind} shows picture ${frame}, not ${JSON.stringify(shown)}`, async () => {
+      const { at, seeking, ready, errors } = await read(page);
+      shown = { picture: await page.evaluate(paintedNumber, SHAPE), at, seeking, ready, errors };
+      return !seeking && ready >= 2 && shown.picture === frame;
+    }, 30);
   }
   say(`${kind}: ${targets.length} seeks show the picture asked for`);
   // Change the rendition during playback.
@@ -308,13 +282,8 @@ async function growingInBrowser(pages, kind, growing) {
     repeated >= 0 && repeated <= end.restarts * FIRST_SEGMENT_FRAMES,
     `${kind} decodes ${end.frames} of ${GROWING_FRAMES} frames, with ${end.restarts} restarts`,
   );
-  assert.ok(
-    Math.abs(end.length - seconds(GROWING_FRAMES)) < 0.05,
-    `${kind} says in the end that it lasts ${end.length} s`,
-  );
-  say(
-    `${kind}: joined at ${early}, played ${end.frames} of ${GROWING_FRAMES} pictures to the end, ${end.waits} stalls`,
-  );
+  assert.ok(Math.abs(end.length - seconds(GROWING_FRAMES)) < 0.05, `${kind} says in the end that it lasts ${end.length} s`);
+  say(`${kind}: joined at ${early}, played ${end.frames} of ${GROWING_FRAMES} pictures to the end, ${end.waits} stalls`);
   await page.close();
 }
 
@@ -328,10 +297,7 @@ async function gstreamer(demuxer, ...args) {
 async function inGstreamer(demuxer, whole) {
   const played = await gstreamer(demuxer, "play", whole.url);
   assert.equal(played.frames, FRAMES, `${demuxer} decodes every picture`);
-  assert.ok(
-    Math.abs(played.sound_ms - seconds(FRAMES) * 1000) < 50,
-    `${demuxer}: ${played.sound_ms} ms of sound, from ${played.sound_from_ms} ms on`,
-  );
+  assert.ok(Math.abs(played.sound_ms - seconds(FRAMES) * 1000) < 50, `${demuxer}: ${played.sound_ms} ms of sound, from ${played.sound_from_ms} ms on`);
   say(`${demuxer}: ${played.frames} of ${FRAMES} pictures, ${played.sound_ms} ms of sound`);
   for (const frame of [450, 180, 850]) {
     const { number } = await gstreamer(demuxer, "seek", whole.url, String(Math.round((seconds(frame) + 0.01) * 1e9)));
@@ -339,9 +305,7 @@ async function inGstreamer(demuxer, whole) {
   }
   say(`${demuxer}: 3 seeks show the picture asked for`);
   // A connection with enough bandwidth only for the smaller rendition.
-  const rates = [...(await (await fetch(whole.url)).text()).matchAll(/INF:BANDWIDTH=(\d+)/g)].map(([, rate]) =>
-    Number(rate),
-  );
+  const rates = [...(await (await fetch(whole.url)).text()).matchAll(/INF:BANDWIDTH=(\d+)/g)].map(([, rate]) => Number(rate));
   const line = Math.round((Math.min(...rates) + Math.max(...rates)) / 2);
   const { lines } = await gstreamer(demuxer, "switch", whole.url, String(line));
   assert.deepEqual(lines, [360, 720], `${demuxer} goes over to the other rendition`);
@@ -351,14 +315,10 @@ async function inGstreamer(demuxer, whole) {
 /** `hlsdemux2` in GStreamer 1.22 loses its position when it reloads a live playlist that had one segment. */
 async function waitForSecondSegments(url) {
   for (const rendition of ["360p", "720p", "audio"]) {
-    await until(
-      `${rendition} has two segments`,
-      async () => {
-        const playlist = await (await fetch(new URL(`${rendition}/media.m3u8`, url))).text();
-        return playlist.match(/#EXTINF/g)?.length >= 2;
-      },
-      120,
-    );
+    await until(`${rendition} has two segments`, async () => {
+      const playlist = await (await fetch(new URL(`${rendition}/media.m3u8`, url))).text();
+      return playlist.match(/#EXTINF/g)?.length >= 2;
+    }, 120);
   }
 }
 
@@ -371,10 +331,7 @@ async function growingInGstreamer(demuxer, growing) {
   // server: a fast node may have rendered all remaining segments since the last reload of the playlist.
   const fine = demuxer === "hlsdemux" ? first === 0 && last === GROWING_FRAMES - 1 : last > first;
   const gaps = jumps.filter(([from]) => from > 360);
-  assert.ok(
-    fine && gaps.length === 0,
-    `${demuxer} reads pictures ${first} to ${last}, with jumps ${JSON.stringify(jumps)}`,
-  );
+  assert.ok(fine && gaps.length === 0, `${demuxer} reads pictures ${first} to ${last}, with jumps ${JSON.stringify(jumps)}`);
   say(`${demuxer}: joined at ${early}, read pictures ${first} to ${last} of ${GROWING_FRAMES} while it grew`);
 }
 
@@ -463,14 +420,10 @@ async function cues(url) {
   const names = list.split("\n").filter((line) => line && !line.startsWith("#"));
   const texts = await Promise.all(names.map(async (name) => (await fetch(new URL(name, url))).text()));
   return texts.flatMap((text) =>
-    text
-      .trimEnd()
-      .split("\n\n")
-      .slice(1)
-      .map((block) => {
-        const [, start, end, said] = /^([\d:.]+) --> ([\d:.]+)\n([^]*?)\n?$/.exec(block);
-        return [start, end, said];
-      }),
+    text.trimEnd().split("\n\n").slice(1).map((block) => {
+      const [, start, end, said] = /^([\d:.]+) --> ([\d:.]+)\n([^]*?)\n?$/.exec(block);
+      return [start, end, said];
+    }),
   );
 }
 
@@ -497,13 +450,7 @@ async function subtitled(base, reel, pages) {
     assert.deepEqual([report.must, report.should], [[], []]);
     const master = await (await fetch(url)).text();
     const tracks = [...master.matchAll(/TYPE=SUBTITLES.*NAME="([^"]*)",LANGUAGE="(\w+)".*URI="([^"]*)"/g)];
-    assert.deepEqual(
-      tracks.map(([, name, tag]) => [name, tag]),
-      [
-        ["English", "en"],
-        ["Deutsch", "de"],
-      ],
-    );
+    assert.deepEqual(tracks.map(([, name, tag]) => [name, tag]), [["English", "en"], ["Deutsch", "de"]]);
     const found = await Promise.all(tracks.map(([, , , uri]) => cues(new URL(uri, url).href)));
     assert.deepEqual(found, [english, german]);
     say(`subtitles of ${ending}: two languages, every cue at its time, ${report.checks} checks of HLS hold`);
@@ -530,28 +477,20 @@ async function fetchForLint(url, range) {
 
 async function wholeVideo(base, file) {
   const id = await upload(base, file);
-  const shown = await until(
-    "the video is ready",
-    async () => {
-      const shown = await video(base, id);
-      return shown.status === "ready" && shown;
-    },
-    240,
-  );
+  const shown = await until("the video is ready", async () => {
+    const shown = await video(base, id);
+    return shown.status === "ready" && shown;
+  }, 240);
   return { url: new URL(shown.hls_url, base).href };
 }
 
 /** Uploads a video and waits until it plays, which must be before it is rendered. */
 async function growingVideo(base, file, isSeekable) {
   const id = await upload(base, file);
-  const shown = await until(
-    "the video can be watched",
-    async () => {
-      const shown = await video(base, id);
-      return shown.status === "rendering" && shown.seekable === isSeekable && shown.hls_url && shown;
-    },
-    120,
-  );
+  const shown = await until("the video can be watched", async () => {
+    const shown = await video(base, id);
+    return shown.status === "rendering" && shown.seekable === isSeekable && shown.hls_url && shown;
+  }, 120);
   const url = new URL(shown.hls_url, base).href;
   const state = async () => {
     const list = await (await fetch(new URL("360p/media.m3u8", url))).text();
