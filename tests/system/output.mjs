@@ -61,10 +61,10 @@ const [{ id }] = (await api("videos")).items;
 await until("the video is ready", async () => (await api(`videos/${id}`)).status === "ready", 300);
 const count = async (kind) =>
   (kind === "clips" ? (await api(`videos/${id}`)).clips : (await api(`videos/${id}/${kind}`)).items).length;
-const proxy = `proxy ${id} --preset h264-intra`;
-const clip = `clip ${id} --in 0 --out 10 --mode instant`;
+const proxy = `proxies create ${id} --preset h264-intra`;
+const clip = `subclips create ${id} --in 0 --out 10 --mode instant`;
 
-await test("proxy -o FOLDER keeps the original", async () => {
+await test("proxies create -o FOLDER keeps the original", async () => {
   put("media/C0001.mov", original);
   assert.match(cli(`${proxy} -o media`, 5).stderr, /media\/C0001.mov exists/);
   assert(read("media/C0001.mov").equals(original));
@@ -72,21 +72,21 @@ await test("proxy -o FOLDER keeps the original", async () => {
   assert.equal(await count("proxies"), 0);
 });
 
-await test("proxy -o creates the folder, accepts its own file, and obeys --force", () => {
+await test("proxies create -o creates the folder, accepts its own file, and obeys --force", () => {
   cli(`${proxy} -o new/proxies/`);
   cli(`${proxy} -o new/proxies/`);
   cli(`${proxy} -o media --force`);
   assert(read("media/C0001.mov").equals(read("new/proxies/C0001.mov")));
 });
 
-await test("cards -o names every conflict and writes nothing", () => {
+await test("cards download -o names every conflict and writes nothing", () => {
   put("disk/C0001.mov", "other card");
   put("disk/notes.txt", "notes");
-  assert.match(cli("cards K001 -o disk", 5).stderr, /C0001.mov exists.*\n.*notes.txt exists/);
+  assert.match(cli("cards download K001 -o disk", 5).stderr, /C0001.mov exists.*\n.*notes.txt exists/);
   assert.deepEqual(list("disk"), ["C0001.mov", "notes.txt"]);
   assert.equal(`${read("disk/notes.txt")}`, "notes");
-  cli("cards K001 -o disk --force");
-  cli("cards K001 -o disk");
+  cli("cards download K001 -o disk --force");
+  cli("cards download K001 -o disk");
   assert(read("disk/C0001.mov").equals(original));
 });
 
@@ -106,17 +106,17 @@ await test("download writes the video itself only under its own extension", () =
   assert.equal(`${read("one.bin").subarray(0, 2)}`, "PK");
 });
 
-await test("a failed clip leaves no subclip", async () => {
+await test("a failed download leaves no subclip", async () => {
   cli(`${clip} -o K001/notes.txt/x.mp4`, 1);
   assert.equal(await count("clips"), 0);
-  cli(`clip ${id} --in 99 --out 120 -o missing/x.mp4`, 2);
+  cli(`subclips create ${id} --in 99 --out 120 -o missing/x.mp4`, 2);
   assert(!exists("missing"));
 });
 
 await test("import --files compares content, and rolls back", async () => {
   put("cuts.csv", "File,In (frames),Out (frames),Name\nC0001.mov,2,12,take\n");
   put("cuts/take.mov", "other");
-  const [line, before] = ["import cuts.csv --mode instant --files cuts", await count("clips")];
+  const [line, before] = ["subclips import cuts.csv --mode instant --files cuts", await count("clips")];
   cli(line, 5);
   assert.equal(await count("clips"), before);
   cli(`${line} --force`);
@@ -129,11 +129,11 @@ await test("import --files compares content, and rolls back", async () => {
 
 await test("standard output gets only the file", () => {
   assert(cli(`${clip} -o -`).bytes.subarray(0, 8).includes("ftyp"));
-  assert.equal(cli(`export ${id} --format csv -o /dev/stdout`).stdout, cli(`export ${id} --format csv`).stdout);
+  assert.equal(cli(`subclips export ${id} --format csv -o /dev/stdout`).stdout, cli(`subclips export ${id} --format csv`).stdout);
 });
 
 await test("export and backup create folders and keep files with similar names", () => {
-  cli(`export ${id} --format edl -o lists/cut.edl`);
+  cli(`subclips export ${id} --format edl -o lists/cut.edl`);
   put("backups/a.new", "mine");
   cli("backup backups/a");
   assert.deepEqual(list("backups"), ["a", "a.new"]);
@@ -332,6 +332,7 @@ await test("values of a newer version are printed as they came, and never overwr
   const { stdout, stderr } = await againstNewer("--json proxies presets", body);
   assert.deepEqual(stdout.match(/"codec":"\w+"/g), ['"codec":"av2"', `"codec":"${known.codec}"`]);
   assert.match(stderr, /warning: .*"av2"/);
+  assert.match((await againstNewer("proxies presets", body)).stdout, /^newer +av2 /m);
   const refused = await failsWith(1, againstNewer("proxies presets set newer --lines 720", body));
   assert.match(refused.stderr, /could overwrite the value "av2"/);
 });
@@ -343,8 +344,8 @@ await test("argument errors are JSON with --json", () => {
   assert.match(cli("--json ls --help").stdout, /Usage:/);
 });
 
-await test("cards --forget counts the files in the trash", async () => {
-  const { trashed_files } = JSON.parse(cli("--json cards K001 --forget").stdout);
+await test("cards rm counts the files in the trash", async () => {
+  const { trashed_files } = JSON.parse(cli("--json cards rm K001").stdout);
   assert.equal(trashed_files, (await api("trash")).items.length);
 });
 
@@ -355,7 +356,7 @@ await test("upload --wait reports the ID of a document", () => {
 
 await test("login reads a piped password", async () => {
   const password = "correct horse battery";
-  await choosePassword(cli("people add ana --admin").stdout.trim(), password);
+  await choosePassword(cli("users create ana --admin").stdout.trim(), password);
   cli("login ana", 0, `${password}\n`);
   assert.match(cli("login ana", 2).stderr, /standard input is empty/);
 });
