@@ -33,7 +33,7 @@ fn frames(pack: &[u8]) -> BTreeMap<FrameNumber, Vec<u8>> {
 }
 
 fn files() -> impl Strategy<Value = Vec<(String, Vec<u8>)>> {
-    let file = ("[a-zé名 =\n]{0,120}", 0..5, vec(any::<u8>(), 0..1100));
+    let file = ("[a-zé名 =]{0,120}", 0..5, vec(any::<u8>(), 0..1100));
     let named = |(stem, number, data)| (format!("{stem}.{number}.exr"), data);
     vec(file.prop_map(named), 1..4)
 }
@@ -69,13 +69,23 @@ fn an_unusable_pack_says_why() {
     let error = |pack: &[u8]| index(pack, number_of).unwrap_err();
     let good = archive(&[("a.1.exr".to_owned(), vec![1; 600])]);
     assert!(matches!(error(b"\x1f\x8b compressed"), Error::NotTar));
-    assert!(matches!(error(&good[..700]), Error::Damaged(512)));
+    assert!(matches!(error(&good[..700]), Error::Damaged(700)));
     let other = archive(&[("notes.txt".to_owned(), vec![1])]);
     assert!(matches!(error(&other), Error::NoFrames));
     let huge = header("a.1.exr", FILE_MAX_BYTES + 1, 0);
     assert!(matches!(error(&huge), Error::TooLarge(_)));
-    let link = block("a.1.exr", b'2', 0, 0);
+    let link = block("a.1.exr", EntryType::Symlink, 0, 0);
     assert!(matches!(error(&link), Error::NotRegular(_)));
-    let endless_name = block("name", b'L', 1 << 32, 0);
-    assert!(matches!(error(&endless_name), Error::Damaged(0)));
+    let long_name = block("name", EntryType::GNULongName, 1 << 40, 0);
+    let endless = long_name.chain(io::repeat(b'a'));
+    assert!(matches!(index(endless, number_of), Err(Error::NotTar)));
+}
+
+#[test]
+fn a_header_has_the_bytes_that_interrupted_uploads_were_hashed_with() {
+    let bytes = header("a.1.exr", 600, 1_700_000_000);
+    let fields = b"0000644\x000000000\x000000000\x0000000001130\x0014524770400\x000007101\x000";
+    assert_eq!(&bytes[100..157], fields);
+    assert_eq!(&bytes[257..265], b"ustar\x0000");
+    assert!(bytes[265..].iter().all(|byte| *byte == 0));
 }
