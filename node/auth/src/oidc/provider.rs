@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use jsonwebtoken::jwk::Jwk;
 use node_base::config::Oidc;
 use node_base::runtime;
 use protocol::time::Timestamp;
@@ -14,7 +15,7 @@ use tokio::sync::OnceCell;
 use tracing::{info, warn};
 
 use super::cached::Cached;
-use super::verify::{self, Expected, Jwk, Refusal};
+use super::verify::{self, Expected, Refusal};
 use super::{Account, Flow, Groups, form_encoded};
 
 /// Timeout for one request to the provider.
@@ -332,8 +333,7 @@ impl Provider {
                 .collect())
         };
         let has_key = |keys: &Vec<Jwk>| {
-            let key_id = key_id.as_ref();
-            key_id.is_none_or(|key_id| keys.iter().any(|key| key.is(key_id)))
+            key_id.is_none() || keys.iter().any(|key| key.common.key_id == key_id)
         };
         self.keys.get(has_key, read).await
     }

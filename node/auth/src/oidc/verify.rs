@@ -8,11 +8,10 @@
     clippy::iter_over_hash_type
 )]
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use jsonwebtoken::errors::ErrorKind;
+use jsonwebtoken::jwk::{Jwk, PublicKeyUse};
+use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation};
 use protocol::time::Timestamp;
-use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
-use serde::Deserialize;
 use serde_json::Value;
 
 use super::{Account, Groups, Logout};
@@ -26,10 +25,8 @@ const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// Why a token is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    #[error("it is not a signed token")]
+    #[error("it is not a token, or is not signed with a supported algorithm")]
     Unreadable,
-    #[error("it is signed with an unsupported algorithm")]
-    Algorithm,
     #[error(
         "it is signed with the client secret (HMAC); select an RSA or EC signing key for this client at the identity provider"
     )]
@@ -54,36 +51,13 @@ pub enum Refusal {
     Logout,
 }
 
-/// A public key of the provider (RFC 7517).
-#[derive(Debug, Clone, Deserialize)]
-pub(crate) struct Jwk {
-    kty: String,
-    #[serde(default)]
-    kid: Option<String>,
-    #[serde(default, rename = "use")]
-    purpose: Option<String>,
-    #[serde(default)]
-    crv: String,
-    #[serde(default)]
-    n: String,
-    #[serde(default)]
-    e: String,
-    #[serde(default)]
-    x: String,
-    #[serde(default)]
-    y: String,
-}
-
-#[derive(Debug, Deserialize)]
-struct Header {
-    alg: String,
-    #[serde(default)]
-    kid: Option<String>,
-}
-
-impl Jwk {
-    pub(super) fn is(&self, id: &str) -> bool {
-        self.kid.as_deref() == Some(id)
+impl From<jsonwebtoken::errors::Error> for Refusal {
+    fn from(error: jsonwebtoken::errors::Error) -> Self {
+        match error.kind() {
+            ErrorKind::InvalidSignature => Self::Forged,
+            ErrorKind::InvalidToken | ErrorKind::Base64(_) | ErrorKind::Json(_) => Self::Unreadable,
+            _ => Self::UnknownKey,
+        }
     }
 }
 
@@ -97,49 +71,43 @@ pub(crate) struct Expected<'a> {
 
 /// Key id in the header of a token, to find out whether the provider has new keys.
 pub(crate) fn key_id(token: &str) -> Option<String> {
-    header(token).ok()?.kid
+    jsonwebtoken::decode_header(token).ok()?.kid
 }
 
-fn header(token: &str) -> Result<Header, Refusal> {
-    let head = token.split('.').next().unwrap_or_default();
-    json(head).ok_or(Refusal::Unreadable)
-}
+/// The claims of a token that one of `keys` has signed.
+fn signed_claims(token: &str, keys: &[Jwk]) -> Result<Value, Refusal> {
+    let header = jsonwebtoken::decode_header(token).map_err(|_| Refusal::Unreadable)?;
+    // Reject symmetric algorithms before looking for a key, because a provider that uses them may
+    // publish no keys at all.
+    if header.alg.family() == AlgorithmFamily::Hmac {
+        return Err(Refusal::Symmetric);
+    }
 
-fn json<T: serde::de::DeserializeOwned>(part: &str) -> Option<T> {
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(part).ok()?).ok()
+    // The caller checks the claims, by OpenID Connect's rules and the cluster's clock.
+    let mut validation = Validation::new(header.alg);
+    validation.required_spec_claims.clear();
+    validation.validate_exp = false;
+    validation.validate_aud = false;
+
+    let is_candidate = |key: &&Jwk| {
+        let (id, purpose) = (&key.common.key_id, &key.common.public_key_use);
+        (header.kid.is_none() || id.is_none() || *id == header.kid)
+            && matches!(purpose, None | Some(PublicKeyUse::Signature))
+    };
+    let mut refusal = Refusal::UnknownKey;
+    for key in keys.iter().filter(is_candidate) {
+        let key = DecodingKey::from_jwk(key);
+        match key.and_then(|key| jsonwebtoken::decode(token, &key, &validation)) {
+            Ok(token) => return Ok(token.claims),
+            Err(error) => refusal = error.into(),
+        }
+    }
+    Err(refusal)
 }
 
 /// Checks signature, issuer, audience and time; returns the claims.
 fn verified(token: &str, keys: &[Jwk], expected: Expected<'_>) -> Result<Value, Refusal> {
-    let Header { alg, kid } = header(token)?;
-    // Reject symmetric algorithms before looking for a key, because a provider that uses them may
-    // publish no keys at all.
-    if matches!(alg.as_str(), "HS256" | "HS384" | "HS512") {
-        return Err(Refusal::Symmetric);
-    }
-    let (signed, signature) = token.rsplit_once('.').ok_or(Refusal::Unreadable)?;
-    let (_, body) = signed.split_once('.').ok_or(Refusal::Unreadable)?;
-    let signature = URL_SAFE_NO_PAD
-        .decode(signature)
-        .map_err(|_| Refusal::Unreadable)?;
-    let is_candidate = |key: &&Jwk| {
-        (kid.is_none() || key.kid.is_none() || key.kid == kid)
-            && key.purpose.as_deref().is_none_or(|one| one == "sig")
-    };
-    let mut refusal = Refusal::UnknownKey;
-    let is_genuine = keys.iter().filter(is_candidate).any(|key| {
-        match check_signature(key, &alg, signed.as_bytes(), &signature) {
-            Ok(()) => true,
-            Err(why) => {
-                refusal = why;
-                false
-            }
-        }
-    });
-    if !is_genuine {
-        return Err(refusal);
-    }
-    let claims: Value = json(body).ok_or(Refusal::Unreadable)?;
+    let claims = signed_claims(token, keys)?;
     let Expected {
         issuer,
         client_id,
@@ -175,52 +143,6 @@ fn verified(token: &str, keys: &[Jwk], expected: Expected<'_>) -> Result<Value, 
         }
     }
     Ok(claims)
-}
-
-fn check_signature(key: &Jwk, alg: &str, signed: &[u8], found: &[u8]) -> Result<(), Refusal> {
-    let bytes = |text: &str| {
-        URL_SAFE_NO_PAD
-            .decode(text)
-            .map_err(|_| Refusal::UnknownKey)
-    };
-    let rsa: Option<&signature::RsaParameters> = match alg {
-        "RS256" => Some(&signature::RSA_PKCS1_2048_8192_SHA256),
-        "RS384" => Some(&signature::RSA_PKCS1_2048_8192_SHA384),
-        "RS512" => Some(&signature::RSA_PKCS1_2048_8192_SHA512),
-        "PS256" => Some(&signature::RSA_PSS_2048_8192_SHA256),
-        "PS384" => Some(&signature::RSA_PSS_2048_8192_SHA384),
-        "PS512" => Some(&signature::RSA_PSS_2048_8192_SHA512),
-        _ => None,
-    };
-    if let Some(parameters) = rsa {
-        if key.kty != "RSA" {
-            return Err(Refusal::Algorithm);
-        }
-        let (n, e) = (bytes(&key.n)?, bytes(&key.e)?);
-        let public = RsaPublicKeyComponents { n: &n, e: &e };
-        return public
-            .verify(parameters, signed, found)
-            .map_err(|_| Refusal::Forged);
-    }
-    let (kind, curve, algorithm): (_, _, &dyn signature::VerificationAlgorithm) = match alg {
-        "ES256" => ("EC", "P-256", &signature::ECDSA_P256_SHA256_FIXED),
-        "ES384" => ("EC", "P-384", &signature::ECDSA_P384_SHA384_FIXED),
-        "EdDSA" => ("OKP", "Ed25519", &signature::ED25519),
-        // Reject all other algorithms, in particular `none`.
-        _ => return Err(Refusal::Algorithm),
-    };
-    if key.kty != kind || key.crv != curve {
-        return Err(Refusal::Algorithm);
-    }
-    let mut public = bytes(&key.x)?;
-    if kind == "EC" {
-        // An uncompressed point (SEC 1, 2.3.3).
-        public.insert(0, 4);
-        public.extend(bytes(&key.y)?);
-    }
-    UnparsedPublicKey::new(algorithm, &public)
-        .verify(signed, found)
-        .map_err(|_| Refusal::Forged)
 }
 
 fn subject(claims: &Value) -> Result<&str, Refusal> {
@@ -324,8 +246,10 @@ fn nested<'a>(claims: &'a Value, path: &str) -> Option<&'a Value> {
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
     use ring::rand::SystemRandom;
-    use ring::signature::{EcdsaKeyPair, KeyPair as _};
+    use ring::signature::{self, EcdsaKeyPair, KeyPair as _};
     use serde_json::json;
 
     use super::*;
@@ -424,7 +348,8 @@ mod tests {
         let check = |token: &str, keys: &[Jwk]| id_token(token, keys, EXPECTED, "n").map(drop);
         for alg in ["none", "RS256", "ES384", "EdDSA", ""] {
             let refused = check(&signer.sign(alg, &claims()), &keys);
-            assert_eq!(refused, Err(Refusal::Algorithm), "{alg}");
+            let is_refused = matches!(refused, Err(Refusal::Unreadable | Refusal::UnknownKey));
+            assert!(is_refused, "{alg}: {refused:?}");
         }
         let symmetric = signer.sign("HS256", &claims());
         assert_eq!(check(&symmetric, &keys), Err(Refusal::Symmetric));
