@@ -89,7 +89,8 @@ proptest! {
         range in "(bytes|items|)=?[0-9]{0,21}-?[0-9]{0,21}(,[0-9]{0,3}-)?",
         size in prop_oneof![Just(0), Just(1), Just(u64::MAX), any::<u64>()],
     ) {
-        if let RangeRequest::Part(part) = range::evaluate(Some(&range), None, "\"e\"", size) {
+        let headers = [(axum::http::header::RANGE, range.parse().unwrap())].into_iter().collect();
+        if let RangeRequest::Part(part) = range::evaluate(&headers, "\"e\"", size) {
             prop_assert!(part.start < part.end && part.end <= size, "{part:?} of {size}");
         }
     }

@@ -329,7 +329,7 @@ fn revalidated_response(page: String, headers: &HeaderMap) -> Response {
     let digits = BlobHash::of(page.as_bytes()).short();
     // A weak ETag, because the response is compressed later.
     let etag = format!("W/\"{digits}\"");
-    let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
+    let mut response = if range::is_cached(headers, &etag) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
         Html(page).into_response()
@@ -370,7 +370,7 @@ fn answer(
     // Each encoding is a separate file with its own hash.
     let digits = BlobHash::of(found).short();
     let etag = format!("\"{digits}\"");
-    let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
+    let mut response = if range::is_cached(headers, &etag) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
         let mut response = Body::from(found).into_response();

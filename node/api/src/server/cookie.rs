@@ -39,7 +39,7 @@ impl Cookie<'_> {
 }
 
 /// Names and values of a request's cookies. Among cookies with the same path, the oldest comes
-/// first.
+/// first. Single sign-on relies on that order, which the `cookie` crate's jar doesn't keep.
 pub(crate) fn all(headers: &HeaderMap) -> impl DoubleEndedIterator<Item = (&str, &str)> {
     let cookies = headers.get_all(header::COOKIE).iter();
     cookies

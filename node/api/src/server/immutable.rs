@@ -8,11 +8,12 @@ use axum::response::{IntoResponse, Response};
 
 use api_types::CHECKSUM_HEADER;
 use bytes::Bytes;
+use container::redact::Redactor;
 use futures::TryStreamExt as _;
+use headers::{ContentRange, HeaderMapExt as _};
 use protocol::id::BlobHash;
 use protocol::media::manifest::Object;
 
-use super::extract::text;
 use super::range::{self, RangeRequest};
 use crate::error::Error;
 use crate::library::original;
@@ -45,17 +46,16 @@ pub(crate) enum Answer {
 /// range support.
 pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
     let is_text = is_text(meta.content_type);
-    if range::none_match(text(headers, &header::IF_NONE_MATCH), meta.etag) {
+    if range::is_cached(headers, meta.etag) {
         let mut response = StatusCode::NOT_MODIFIED.into_response();
         validators(response.headers_mut(), meta);
         return Answer::Ready(response);
     }
-    let requested = range::evaluate(
-        text(headers, &header::RANGE).filter(|_| !is_text),
-        text(headers, &header::IF_RANGE),
-        meta.etag,
-        meta.size_bytes,
-    );
+    let requested = if is_text {
+        RangeRequest::Whole
+    } else {
+        range::evaluate(headers, meta.etag, meta.size_bytes)
+    };
     let (status, range) = match requested {
         RangeRequest::Whole => (StatusCode::OK, 0..meta.size_bytes),
         RangeRequest::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
@@ -78,14 +78,8 @@ pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
         HeaderValue::from(range.end - range.start),
     );
     if status == StatusCode::PARTIAL_CONTENT {
-        let value = format!(
-            "bytes {}-{}/{}",
-            range.start,
-            range.end - 1,
-            meta.size_bytes
-        );
-        let value = HeaderValue::from_str(&value).expect("digits are a valid header value");
-        headers.insert(header::CONTENT_RANGE, value);
+        let part = ContentRange::bytes(range.clone(), meta.size_bytes);
+        headers.typed_insert(part.expect("a part isn't empty"));
     }
     Answer::Body(response, range)
 }
@@ -111,10 +105,10 @@ pub(crate) async fn file(
     file: &Object,
     filename: &str,
 ) -> Result<Response, Error> {
-    redacted_file(api, headers, key, file, filename, Vec::new()).await
+    download(api, headers, key, file, filename, None).await
 }
 
-/// Like [`file`], for an MP4 or MOV file whose `private` ranges are [redacted](redact).
+/// Like [`file`], for an MP4 or MOV file that a guest gets without the camera's metadata.
 pub(crate) async fn redacted_file(
     api: &Api,
     headers: &HeaderMap,
@@ -123,8 +117,19 @@ pub(crate) async fn redacted_file(
     filename: &str,
     private: Vec<Range<u64>>,
 ) -> Result<Response, Error> {
+    download(api, headers, key, file, filename, Some(private)).await
+}
+
+async fn download(
+    api: &Api,
+    headers: &HeaderMap,
+    key: &str,
+    file: &Object,
+    filename: &str,
+    private: Option<Vec<Range<u64>>>,
+) -> Result<Response, Error> {
     let kind = Kind::of(&file.name).unwrap_or(Kind::Init).content_type();
-    let is_whole = private.is_empty();
+    let is_whole = private.is_none();
     let variant = if is_whole { "" } else { "-redacted" };
     let etag = format!("\"{}{variant}\"", file.blake3.short());
     let meta = Meta {
@@ -137,13 +142,13 @@ pub(crate) async fn redacted_file(
     let mut response = match answer(headers, &meta) {
         Answer::Ready(response) => return Ok(response),
         Answer::Body(mut response, range) => {
-            let mut end = range.start;
-            let blocks = api.edge.stream(key, range).await?.map_ok(move |block| {
-                let start = end;
-                end += block.len() as u64;
-                redact(block, start, &private)
-            });
-            *response.body_mut() = Body::from_stream(blocks);
+            *response.body_mut() = if let Some(private) = private {
+                let mut redactor = Redactor::new(private, range.start);
+                let blocks = api.edge.stream(key, redactor.position()..range.end).await?;
+                Body::from_stream(blocks.map_ok(move |block| redactor.redact(block.into())))
+            } else {
+                Body::from_stream(api.edge.stream(key, range).await?)
+            };
             response
         }
     };
@@ -156,28 +161,6 @@ pub(crate) async fn redacted_file(
         set_checksum(&mut response, file.blake3);
     }
     Ok(response)
-}
-
-/// Overwrites each `private` range of a file with `free` and zeros, in its `block` at `start`. That
-/// turns a box into padding, and moves nothing.
-fn redact(block: Bytes, start: u64, private: &[Range<u64>]) -> Bytes {
-    let end = start + block.len() as u64;
-    let overlaps = |range: &&Range<u64>| range.start < end && start < range.end;
-    if !private.iter().any(|range| overlaps(&range)) {
-        return block;
-    }
-
-    let mut bytes = Vec::from(block);
-    let index = |at: u64| usize::try_from(at.clamp(start, end) - start).expect("it is in a block");
-    for range in private.iter().filter(overlaps) {
-        let filler = b"free".iter().chain(std::iter::repeat(&0));
-        let filler = filler.skip(start.saturating_sub(range.start).min(4) as usize);
-        let part = bytes.get_mut(index(range.start)..index(range.end));
-        for (byte, value) in part.into_iter().flatten().zip(filler) {
-            *byte = *value;
-        }
-    }
-    bytes.into()
 }
 
 /// Names the hash of the whole file, also in the response for a range of it.
@@ -215,17 +198,6 @@ fn validators(headers: &mut HeaderMap, meta: &Meta<'_>) {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_file_is_redacted_alike_wherever_its_blocks_end() {
-        let (file, private) = (b"size<GPS 48.8>video<2>", [4..14, 19..22]);
-
-        for split in 0..=file.len() {
-            let blocks = [(0, &file[..split]), (split as u64, &file[split..])];
-            let blocks = blocks.map(|(at, it)| redact(Bytes::from_static(it), at, &private));
-            assert_eq!(blocks.concat(), b"sizefree\0\0\0\0\0\0videofre");
-        }
-    }
-
     /// The status, `ETag`, `Vary` and `Accept-Ranges` of an object of `content_type`.
     fn response_headers(
         content_type: &'static str,
@@ -243,7 +215,7 @@ mod tests {
         };
         let (Answer::Ready(response) | Answer::Body(response, _)) = answer(&headers, &meta);
         let value = |name| {
-            text(response.headers(), &name)
+            crate::server::extract::text(response.headers(), &name)
                 .unwrap_or_default()
                 .to_owned()
         };

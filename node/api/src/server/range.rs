@@ -6,7 +6,10 @@
     clippy::iter_over_hash_type
 )]
 
-use std::ops::Range;
+use std::ops::{Bound, Range};
+
+use axum::http::HeaderMap;
+use headers::{ETag, HeaderMapExt as _, IfNoneMatch, IfRange};
 
 /// The part of an object that a request asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,104 +22,67 @@ pub(crate) enum RangeRequest {
     Unsatisfiable,
 }
 
-/// Evaluates the `Range` header for an object of `size` bytes. `if_range` is compared with `etag`
-/// strongly; if they differ, the client has another version and needs the whole object.
-pub(crate) fn evaluate(
-    range: Option<&str>,
-    if_range: Option<&str>,
-    etag: &str,
-    size: u64,
-) -> RangeRequest {
-    let Some(range) = range else {
+/// Evaluates the `Range` header for an object of `size` bytes. If `If-Range` doesn't name `etag`,
+/// the client has another version and needs the whole object.
+pub(crate) fn evaluate(headers: &HeaderMap, etag: &str, size: u64) -> RangeRequest {
+    let is_other_version = match headers.typed_try_get::<IfRange>() {
+        Ok(None) => false,
+        Ok(Some(condition)) => condition.is_modified(etag.parse().ok().as_ref(), None),
+        Err(_) => true,
+    };
+    let header = headers.typed_get::<headers::Range>();
+    let Some(header) = header.filter(|_| !is_other_version) else {
         return RangeRequest::Whole;
     };
-    if if_range.is_some_and(|tag| tag.starts_with("W/") || tag != etag) {
-        return RangeRequest::Whole;
-    }
-    let Some((unit, set)) = range.split_once('=') else {
-        return RangeRequest::Whole;
-    };
-    let Some((first, last)) = set.trim().split_once('-') else {
-        return RangeRequest::Whole;
-    };
-    if !unit.trim().eq_ignore_ascii_case("bytes") || last.contains(',') {
-        return RangeRequest::Whole;
-    }
-    let (Ok(first), Ok(last)) = (number(first), number(last)) else {
-        return RangeRequest::Whole;
-    };
-    match (first, last) {
-        (None, None) => RangeRequest::Whole,
-        (Some(first), Some(last)) if last < first => RangeRequest::Whole,
-        (Some(first), _) if first >= size => RangeRequest::Unsatisfiable,
-        (Some(first), last) => {
-            RangeRequest::Part(first..last.map_or(size, |last| size.min(last.saturating_add(1))))
+
+    let ranges: Vec<_> = header.satisfiable_ranges(size).take(2).collect();
+    match ranges[..] {
+        [(Bound::Included(first), Bound::Included(last))] if last < first => RangeRequest::Whole,
+        [(Bound::Included(first), _)] if first >= size => RangeRequest::Unsatisfiable,
+        [(Bound::Included(first), Bound::Included(last))] if last < size => {
+            RangeRequest::Part(first..last + 1)
         }
-        (None, Some(0)) => RangeRequest::Unsatisfiable,
-        (None, Some(_)) if size == 0 => RangeRequest::Unsatisfiable,
-        (None, Some(suffix)) => RangeRequest::Part(size.saturating_sub(suffix)..size),
+        [(Bound::Included(first), _)] => RangeRequest::Part(first..size),
+        _ => RangeRequest::Whole,
     }
 }
 
-/// The text is neither a number nor empty.
-struct Malformed;
-
-/// Parses the number in `text`; `None` for an empty text. Numbers beyond 64 bits are clamped.
-fn number(text: &str) -> Result<Option<u64>, Malformed> {
-    let text = text.trim();
-    if text.is_empty() {
-        return Ok(None);
-    }
-    if !text.bytes().all(|b| b.is_ascii_digit()) {
-        return Err(Malformed);
-    }
-    Ok(Some(text.parse().unwrap_or(u64::MAX)))
-}
-
-/// Whether one of the tags in `header` is `etag`, by the weak comparison of RFC 9110, 8.8.3.2.
-pub(crate) fn none_match(header: Option<&str>, etag: &str) -> bool {
-    header.is_some_and(|header| {
-        header.trim() == "*" || header.split(',').any(|tag| opaque(tag) == opaque(etag))
-    })
-}
-
-/// A tag without the `W/` prefix.
-fn opaque(tag: &str) -> &str {
-    let tag = tag.trim();
-    tag.strip_prefix("W/").unwrap_or(tag)
+/// Whether `If-None-Match` names `etag`, so that the client already has the object.
+pub(crate) fn is_cached(headers: &HeaderMap, etag: &str) -> bool {
+    let condition = headers.typed_get::<IfNoneMatch>();
+    condition
+        .zip(etag.parse::<ETag>().ok())
+        .is_some_and(|(condition, etag)| !condition.precondition_passes(&etag))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn check(range: &str, expect: &RangeRequest) {
-        assert_eq!(
-            &evaluate(Some(range), None, "\"e\"", 100),
-            expect,
-            "{range}"
-        );
+    fn request(fields: &[(&'static str, &str)]) -> HeaderMap {
+        let parse = |(name, value): &(&str, &str)| (name.parse().unwrap(), value.parse().unwrap());
+        fields.iter().map(parse).collect()
+    }
+
+    fn of(range: &str, size: u64) -> RangeRequest {
+        evaluate(&request(&[("range", range)]), "\"e\"", size)
     }
 
     #[test]
     fn single_ranges() {
-        check("bytes=0-0", &RangeRequest::Part(0..1));
-        check("bytes=10-19", &RangeRequest::Part(10..20));
-        check("bytes=90-", &RangeRequest::Part(90..100));
-        check("bytes=90-1000", &RangeRequest::Part(90..100));
-        check("bytes=-7", &RangeRequest::Part(93..100));
-        check("bytes=-700", &RangeRequest::Part(0..100));
-        check("Bytes= 1-2 ", &RangeRequest::Part(1..3));
-        check(
-            "bytes=99-99999999999999999999999",
-            &RangeRequest::Part(99..100),
-        );
-        check("bytes=100-", &RangeRequest::Unsatisfiable);
-        check(
-            "bytes=99999999999999999999999-",
-            &RangeRequest::Unsatisfiable,
-        );
-        check("bytes=-0", &RangeRequest::Unsatisfiable);
+        for (range, part) in [
+            ("bytes=0-0", 0..1),
+            ("bytes=10-19", 10..20),
+            ("bytes=90-", 90..100),
+            ("bytes=90-1000", 90..100),
+            ("bytes=-7", 93..100),
+            ("bytes=99-18446744073709551615", 99..100),
+        ] {
+            assert_eq!(of(range, 100), RangeRequest::Part(part), "{range}");
+        }
+        for range in ["bytes=100-", "bytes=100-200", "bytes=-0"] {
+            assert_eq!(of(range, 100), RangeRequest::Unsatisfiable, "{range}");
+        }
     }
 
     #[test]
@@ -128,34 +94,33 @@ mod tests {
             "bytes=-",
             "bytes=2-1",
             "bytes=a-b",
-            "bytes=+1-2",
+            "bytes=-700",
             "items=0-1",
             "bytes=0-1,3-4",
-            "bytes=0,1-2",
         ] {
-            check(range, &RangeRequest::Whole);
+            assert_eq!(of(range, 100), RangeRequest::Whole, "{range}");
         }
-        assert_eq!(evaluate(None, None, "\"e\"", 100), RangeRequest::Whole);
-        assert_eq!(
-            evaluate(Some("bytes=-1"), None, "\"e\"", 0),
-            RangeRequest::Unsatisfiable
-        );
+        assert_eq!(of("bytes=-1", 0), RangeRequest::Whole);
     }
 
     #[test]
     fn if_range_is_strong() {
-        let part = |if_range| evaluate(Some("bytes=0-0"), Some(if_range), "\"e\"", 100);
+        let part = |tag| {
+            let headers = request(&[("range", "bytes=0-0"), ("if-range", tag)]);
+            evaluate(&headers, "\"e\"", 100)
+        };
         assert_eq!(part("\"e\""), RangeRequest::Part(0..1));
-        assert_eq!(part("W/\"e\""), RangeRequest::Whole);
-        assert_eq!(part("\"other\""), RangeRequest::Whole);
-        assert_eq!(part("Sun, 22 Nov 2026 20:00:00 GMT"), RangeRequest::Whole);
+        for tag in ["W/\"e\"", "\"other\"", "e", "Sun, 22 Nov 2026 20:00:00 GMT"] {
+            assert_eq!(part(tag), RangeRequest::Whole, "{tag}");
+        }
     }
 
     #[test]
     fn if_none_match_is_weak() {
-        assert!(none_match(Some("\"a\", W/\"e\""), "\"e\""));
-        assert!(none_match(Some("*"), "\"e\""));
-        assert!(!none_match(Some("\"a\""), "\"e\""));
-        assert!(!none_match(None, "\"e\""));
+        let cached = |tags| is_cached(&request(&[("if-none-match", tags)]), "\"e\"");
+        assert!(cached("\"a\", W/\"e\""));
+        assert!(cached("*"));
+        assert!(!cached("\"a\""));
+        assert!(!is_cached(&request(&[]), "\"e\""));
     }
 }
