@@ -1,4 +1,7 @@
 //! Pure: reads the image file directories (IFDs) of TIFF files and EXIF data.
+//!
+//! The `kamadak-exif` crate reads no `BigTIFF` files, which scanners write, and doesn't say where a
+//! tag's values are, which the TIFF reader needs.
 
 #![deny(
     clippy::disallowed_methods,

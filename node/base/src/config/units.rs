@@ -1,6 +1,7 @@
 //! Sizes, durations and bit rates with units, such as `4MiB`, `15s` and `100Mbit/s`.
 //!
-//! Fractions such as `1.5GB` are rejected.
+//! Fractions such as `1.5GB` are rejected. The `bytesize` crate isn't used here, because it takes
+//! `500` for bytes and `4Mb` for megabytes, and rounds a value when it writes it back.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -29,7 +30,7 @@ macro_rules! quantity {
         impl $name {
             /// Largest unit first.
             const UNITS: &'static [(&'static str, u64)] = $units;
-            /// Units that are parsed but never written, because older versions can't read them.
+            /// Units that are parsed but never written, so that each value has one spelling.
             const ALIASES: &'static [(&'static str, u64)] = $aliases;
         }
 
