@@ -147,7 +147,7 @@ impl Body for CountedBody {
         if self.credit == 0 && self.left > 0 {
             let next = match &mut self.credits {
                 Some(credits) => {
-                    let credits = credits.get_mut().expect("never locked");
+                    let credits = credits.get_mut();
                     ready!(credits.poll_next_unpin(context))
                 }
                 None => None,

@@ -4,7 +4,6 @@
 //! file's timestamp isn't enough, because the file system's clock can differ from the node's, and
 //! either can jump. So this process also measures the age with the monotonic clock.
 
-use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::time::{Duration, SystemTime};
