@@ -200,3 +200,8 @@ test("an event without a video is sent with its reason and range", () => {
 test("unreadable events make a pull incomplete", () => {
   expect(pulled(NONE, 3).slice(4)).toEqual([{ event: "" }]);
 });
+
+test("a held last frame is sent with its event", () => {
+  const [held] = cutsOf([line("sure", { ...candidate("a"), held_frames: 30 })], NONE);
+  expect(held?.cut.held_frames).toBe(30);
+});

@@ -168,7 +168,10 @@ export function cutsOf(lines: readonly CutLine[], choices: Choices): ChosenCut[]
     const markers = markersOn(chosen, line);
     const markers_only = line.match === "marker";
     const cut = { video_id, in_frame, out_frame, name: line.name, markers, markers_only };
-    return { index, cut: { ...cut, ...(held_frames > 0 && { held_frames }), ...(hold_ms ? { hold_ms } : {}) } };
+    return {
+      index,
+      cut: { ...cut, ...(held_frames > 0 && { held_frames }), ...(hold_ms ? { hold_ms } : {}) },
+    };
   });
 }
 

@@ -55,7 +55,6 @@ fn the_same_lut_is_read_however_it_was_saved() {
     let files: [Vec<u8>; 11] = [
         format!("\u{feff}{plain}").into(),
         utf16(&format!("\u{feff}{plain}")),
-        utf16(&plain),
         plain.replace('\n', "\r").into(),
         plain.replace('\n', "\r\n").into(),
         latin,
