@@ -52,7 +52,7 @@ fn the_same_lut_is_read_however_it_was_saved() {
     let expected = parse(&plain, "x", 65);
     let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let latin = [b"# f\xfcr Ren\xe9\n", plain.as_bytes()].concat();
-    let files: [Vec<u8>; 11] = [
+    let files: [Vec<u8>; 10] = [
         format!("\u{feff}{plain}").into(),
         utf16(&format!("\u{feff}{plain}")),
         plain.replace('\n', "\r").into(),
