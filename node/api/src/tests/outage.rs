@@ -336,7 +336,7 @@ async fn an_edit_of_a_video_that_is_waiting_to_sync_says_so_until_it_has_synced(
 async fn offline_sign_in_is_off_by_default() {
     let studio = Studio::new(Duration::ZERO).await;
     let notice =
-        "No connection to the rest of the cluster since 00:00 UTC, so you can&#39;t sign in now.";
+        "No connection to the rest of the cluster since 00:00 UTC, so you can&apos;t sign in now.";
     assert!(!text(&studio.node.get("/api/v1/sign-in").await).contains(notice));
     studio.disconnect(Duration::ZERO);
     assert!(text(&studio.node.get("/api/v1/sign-in").await).contains(notice));
