@@ -54,7 +54,7 @@ impl Xml {
     /// An element with attributes and text content.
     pub(crate) fn text_with(&mut self, name: &str, attributes: &[(&str, &str)], text: &str) {
         self.element(name, attributes, |xml| {
-            xml.put(Event::Text(BytesText::new(&legal(text))))
+            xml.put(Event::Text(BytesText::new(&legal(text))));
         });
     }
 

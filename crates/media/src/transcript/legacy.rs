@@ -42,7 +42,8 @@ fn code_page(bytes: &[u8], language: Option<&str>) -> &'static Encoding {
     } else {
         let parts = bytes.split_inclusive(|byte| matches!(byte, b'\n' | b'\r' | b'>'));
         let sample = parts.filter(|part| !part.is_ascii()).flatten().copied();
-        detector.feed(&Vec::from_iter(sample.take(SAMPLE_BYTES)), false);
+        let sample: Vec<u8> = sample.take(SAMPLE_BYTES).collect();
+        detector.feed(&sample, false);
     }
 
     let language = language.and_then(language::tag);

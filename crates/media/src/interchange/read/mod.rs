@@ -94,6 +94,7 @@ pub struct LeftOut {
 
 /// An event: a range of a media file that a list uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Cut {
     /// The event number of an EDL, as it is written.
     pub number: Option<String>,

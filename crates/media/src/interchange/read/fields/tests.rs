@@ -107,10 +107,12 @@ fn headings_become_names_and_empty_cells_erase_nothing() {
     let (plan, videos) = (planned(ale, &Options::default()), library());
     let change =
         |name: &str, value: &str| -> Changes { [(name.to_owned(), Some(value.to_owned()))].into() };
-    assert_eq!(plan.changes[&videos[6].id], change("lens_mm", "35"));
+    let mut both = change("lens_mm", "35");
+    both.extend(change("f_9be64b987e", "x"));
+    assert_eq!(plan.changes[&videos[6].id], both);
     assert_eq!(plan.changes[&videos[0].id], change("artist", "Ben"));
     assert_eq!(plan.report.rows[1].videos[0].replaced, videos[0].fields);
-    assert!(plan.report.warnings[0].contains("備考"));
+    assert_eq!(plan.labels["f_9be64b987e"].as_deref(), Some("備考"));
 
     let options = Options {
         columns: vec!["備考=notes".to_owned()],

@@ -59,7 +59,7 @@ fn xml_stops_at_its_limits() {
     );
     let prefixes = (0..33).map(|number| format!("<a xmlns:n{number} = 'b'>"));
     check(
-        &Vec::from_iter(prefixes).concat(),
+        &prefixes.collect::<Vec<_>>().concat(),
         "more than 32 namespaces",
     );
     check(
