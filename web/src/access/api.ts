@@ -11,7 +11,7 @@ export async function fetchMe(signal?: AbortSignal) {
   return me;
 }
 
-/** The account of this page. Fails on nodes of older versions, where nobody signs in by name. */
+/** The account of this page.  */
 export function useMe() {
   return useQuery({
     queryKey: ["me"],

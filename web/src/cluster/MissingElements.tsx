@@ -4,8 +4,7 @@ import type { Node } from "../api/types";
 import { NODES } from "./strings";
 
 interface MissingElementsProps {
-  /** A node that isn't upgraded yet doesn't send the field. */
-  elements?: Node["missing_elements"];
+  elements: Node["missing_elements"];
 }
 
 export function MissingElements({ elements = [] }: MissingElementsProps) {

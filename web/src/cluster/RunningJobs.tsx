@@ -7,8 +7,7 @@ import { jobName } from "../render/strings";
 import { NODES } from "./strings";
 
 export function RunningJobs({ node }: { node: Node }) {
-  // A node that isn't upgraded yet doesn't send them.
-  const { running_jobs: jobs = [], hidden_jobs: hidden = 0 } = node;
+  const { running_jobs: jobs, hidden_jobs: hidden } = node;
   if (jobs.length + hidden === 0) return null;
 
   return (

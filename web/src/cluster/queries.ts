@@ -34,7 +34,7 @@ export function useAlerts(enabled: boolean) {
   });
 }
 
-/** The level of the cluster. Fails on nodes of older versions, which do not have this route. */
+/** The cluster's format level. */
 export function useLevel() {
   const polling = usePolling();
   return useQuery({

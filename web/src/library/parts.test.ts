@@ -8,7 +8,3 @@ it("counts all files of a spanned recording", () => {
   expect(filesOf({ ...first, parts: [second] })).toEqual([first, second]);
   expect(totalBytes({ ...first, parts: [second] })).toBe(2300);
 });
-
-it("accepts a video from an older node", () => {
-  expect(filesOf(first)).toEqual([first]);
-});

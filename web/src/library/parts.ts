@@ -4,13 +4,8 @@ import type { Video } from "../api/types";
 
 export type VideoFile = Video["parts"][number];
 
-/** In playback order. A node that isn't upgraded yet doesn't send `parts`. */
-export function filesOf({
-  id,
-  filename,
-  size_bytes,
-  parts = [],
-}: VideoFile & Partial<Pick<Video, "parts">>): VideoFile[] {
+/** In playback order.  */
+export function filesOf({ id, filename, size_bytes, parts }: VideoFile & Pick<Video, "parts">): VideoFile[] {
   return [{ id, filename, size_bytes }, ...parts];
 }
 

@@ -6,7 +6,3 @@ it("shows each text once, as a warning or as a remark", () => {
   expect(warningsOf(video)).toEqual(["Audio cut."]);
   expect(plainRemarks(video)).toEqual(["Rotated."]);
 });
-
-it("accepts a video from an older node", () => {
-  expect(warningsOf({})).toEqual([]);
-});

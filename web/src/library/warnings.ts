@@ -2,8 +2,7 @@
 
 import type { Video } from "../api/types";
 
-/** A node that isn't upgraded yet doesn't send the field. */
-export const warningsOf = ({ warnings }: Partial<Pick<Video, "warnings">>) => [...new Set(warnings)];
+export const warningsOf = ({ warnings }: Pick<Video, "warnings">) => [...new Set(warnings)];
 
 export function plainRemarks(video: Pick<Video, "remarks" | "warnings">): string[] {
   const warnings = warningsOf(video);

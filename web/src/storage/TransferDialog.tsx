@@ -155,9 +155,7 @@ export function ArchiveField({ archives, value, onChange }: ArchiveFieldProps) {
 }
 
 function Plan({ plan, direction }: { plan: OriginalsChange; direction: Direction }) {
-  const { changed, unchanged, in_place, skipped, traffic, videos_to_render } = plan;
-  // Older nodes leave it out.
-  const kept = plan.still_on_nodes ?? { files: 0, bytes: 0 };
+  const { changed, unchanged, in_place, skipped, traffic, videos_to_render, still_on_nodes: kept } = plan;
   const moved = { files: changed.files - kept.files, bytes: changed.bytes - kept.bytes };
   return (
     <>

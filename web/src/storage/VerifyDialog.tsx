@@ -130,7 +130,8 @@ function Results({ run }: { run: Verification }) {
           { name: S.location, cell: ({ node, archive }) => node ?? archive },
           {
             name: ACCESS.status,
-            cell: ({ result }) => (run.dry_run && result === "not_read" ? "–" : S.results[result]),
+            cell: ({ result }) =>
+              run.dry_run && result === "not_read" ? "–" : (S.results[result] ?? result),
           },
           { name: S.lastVerified, cell: ({ verified_at }) => (verified_at ? dayAndTime(verified_at) : "–") },
         ]}

@@ -12,6 +12,9 @@ import { safetyMark } from "../library/originals/safety";
 
 export type Tone = "good" | "busy" | "idle" | "warn" | "bad";
 
+/** For a status that a newer node has added. */
+export const UNKNOWN_STYLE: [Tone, IconName] = ["idle", "clock"];
+
 const STATUS_LOOKS: Record<VideoStatus, [Tone, IconName]> = {
   uploading: ["busy", "upload"],
   probing: ["busy", "search"],
@@ -31,11 +34,11 @@ const JOB_LOOKS: Record<JobState, [Tone, IconName]> = {
 
 export function VideoChip({ video }: { video: Video }) {
   if (isListed(video) || isQueued(video)) return <JobChip state="waiting" permille={0} />;
-  const [tone, icon] = STATUS_LOOKS[video.status];
+  const [tone, icon] = STATUS_LOOKS[video.status] ?? UNKNOWN_STYLE;
   const hasProgress = video.status === "uploading" || video.status === "rendering";
   return (
     <Chip tone={tone} icon={icon}>
-      {STATUS_WORDS[video.status]}
+      {STATUS_WORDS[video.status] ?? video.status}
       {hasProgress && <span className="numeric"> {percent(video.progress_permille)}</span>}
     </Chip>
   );
@@ -50,7 +53,7 @@ const VERDICT_LOOKS: Record<ReviewState, [Tone, IconName]> = {
 /** Nothing while nobody is expected to judge the video. */
 export function VerdictChip({ video }: { video: Video }) {
   if (!video.review) return null;
-  const [tone, icon] = VERDICT_LOOKS[video.review];
+  const [tone, icon] = VERDICT_LOOKS[video.review] ?? UNKNOWN_STYLE;
   return (
     <Chip tone={tone} icon={icon}>
       {reviewText(video)}
@@ -75,16 +78,16 @@ export function ArchiveChip({ archive }: Pick<Video, "archive">) {
   const { state } = archive;
   return (
     <Chip tone={state === "damaged" ? "warn" : "idle"} icon={state === "damaged" ? "alert" : "archive"}>
-      {ORIGINALS.archiveStates[state]}
+      {ORIGINALS.archiveStates[state] ?? state}
     </Chip>
   );
 }
 
 export function JobChip({ state, permille }: { state: JobState; permille: number }) {
-  const [tone, icon] = JOB_LOOKS[state];
+  const [tone, icon] = JOB_LOOKS[state] ?? UNKNOWN_STYLE;
   return (
     <Chip tone={tone} icon={icon}>
-      {JOB_WORDS[state]}
+      {JOB_WORDS[state] ?? state}
       {state === "running" && <span className="numeric"> {percent(permille)}</span>}
     </Chip>
   );

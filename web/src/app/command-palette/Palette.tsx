@@ -93,7 +93,7 @@ export default function Palette({ onClose }: { onClose: () => void }) {
             name: video.filename,
             note: [
               shortFolder(video.sequence?.folder),
-              bestMatch(video, q)?.timecode ?? STATUS_WORDS[video.status],
+              bestMatch(video, q)?.timecode ?? STATUS_WORDS[video.status] ?? video.status,
             ]
               .filter(Boolean)
               .join(" · "),

@@ -6,7 +6,6 @@ import { AUDIO_SYNC as S } from "./strings";
 
 export function OtherTracks({ video }: { video: string }) {
   const used = useSyncedSound(video).data?.items.find((item) => item.is_used && item.video.id === video);
-  // Missing at a node that isn't upgraded yet.
   const names = (used?.other_tracks ?? []).map(({ filename }) => filename);
   return names.length > 0 ? <p className="other-tracks hint">{S.otherTracks(names.join(", "))}</p> : null;
 }

@@ -5,7 +5,7 @@ import { lazy, Suspense, useLayoutEffect, useRef, useState } from "react";
 import { deleteProxy, proxyUrl } from "./api";
 import type { Preset, EditProxy, OutputFormat, ProxyStatus, Video } from "../../api/types";
 import { ProgressBar } from "../../ui/ProgressBar";
-import { Chip, type Tone } from "../../ui/StateChip";
+import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
 import { bytes, percent, quoteCommands } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { TimeLeft } from "../../render/estimates/TimeLeft";
@@ -113,8 +113,7 @@ export default function Proxies({ video }: { video: Video }) {
 /** The note below a preset in the menu. */
 function describe(preset: Preset, format: OutputFormat | null, isUsual: boolean): string {
   const { lines, burn_in, lut, look, synced_sound } = preset;
-  // A node that isn't upgraded yet doesn't send overlays.
-  const { text = {}, mask, logo, slate, subtitles } = preset.overlays ?? {};
+  const { text = {}, mask, logo, slate, subtitles } = preset.overlays;
   return [
     isUsual && PROXIES.ofProject,
     format?.name ?? codecNote(preset.name, preset),
@@ -145,7 +144,7 @@ function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
   const [reportOpen, setReportOpen] = useState(false);
   const { id, status, resolution, error } = proxy;
   const preset = displayName(proxy.preset, proxy);
-  const [tone, icon] = STATUS_STYLES[status];
+  const [tone, icon] = STATUS_STYLES[status] ?? UNKNOWN_STYLE;
   const remove = () =>
     deleteWithUndo({
       ids: [id],
@@ -194,7 +193,7 @@ function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
         )}
       </div>
       <Chip tone={tone} icon={icon}>
-        {PROXIES.states[status]}
+        {PROXIES.states[status] ?? status}
         {status === "rendering" && <span className="numeric"> {percent(proxy.progress_permille)}</span>}
       </Chip>
       <div className="proxy-actions">

@@ -33,8 +33,7 @@ export function usePresets(enabled = true) {
   return useQuery({
     enabled,
     queryKey: ["presets"],
-    queryFn: ({ signal }) =>
-      request<Page<Preset>>("GET", "/presets", { query: { all_codecs: "true" }, signal }),
+    queryFn: ({ signal }) => request<Page<Preset>>("GET", "/presets", { signal }),
     staleTime: 60_000,
   });
 }

@@ -1,11 +1,18 @@
 // Pure: the codecs and names of presets, and which of them make masters instead of proxies.
 
-import type { Preset } from "../../api/types";
-import { PROXIES } from "./strings";
+import type { EditCodec, Preset } from "../../api/types";
 
-type Encoded = Pick<Preset, "codec" | "master_codec">;
+type Encoded = Pick<Preset, "codec">;
 
-const MASTER_CODECS = new Map([
+const PROXY_CODECS = new Map<EditCodec, string>([
+  ["prores_proxy", "ProRes 422 Proxy"],
+  ["prores_lt", "ProRes 422 LT"],
+  ["dnxhr_lb", "DNxHR LB"],
+  ["h264_intra", "H.264 All-Intra"],
+  ["h264", "H.264 MP4"],
+]);
+
+const MASTER_CODECS = new Map<EditCodec, string>([
   ["prores_422", "ProRes 422"],
   ["prores_hq", "ProRes 422 HQ"],
   ["prores_4444", "ProRes 4444"],
@@ -15,24 +22,23 @@ const MASTER_CODECS = new Map([
 ]);
 
 /** Whether a preset or a proxy has a master codec. */
-export const isMaster = ({ master_codec }: Encoded): boolean => Boolean(master_codec);
+export const isMaster = ({ codec }: Encoded): boolean => MASTER_CODECS.has(codec);
 
 /** The master presets, ProRes before DNxHR and each by rising quality. */
 export function mastersOf<Each extends Encoded>(presets: readonly Each[]): Each[] {
   const codecs = [...MASTER_CODECS.keys()];
-  const rank = ({ master_codec }: Encoded) => codecs.indexOf(master_codec ?? "");
+  const rank = ({ codec }: Encoded) => codecs.indexOf(codec);
   return presets.filter(isMaster).sort((a, b) => rank(a) - rank(b));
 }
 
-export function codecName({ codec, master_codec }: Encoded): string {
-  return master_codec ? (MASTER_CODECS.get(master_codec) ?? master_codec) : PROXIES.codec(codec);
+export function codecName({ codec }: Encoded): string {
+  return PROXY_CODECS.get(codec) ?? MASTER_CODECS.get(codec) ?? codec;
 }
 
 /** A preset that is named after its codec is shown as that codec. A saved preset can have the name of another. */
 export function displayName(name: string, encoded: Encoded | undefined): string {
   if (!encoded) return name;
-  const codec = encoded.master_codec || encoded.codec;
-  return name === codec.replace("_", "-") ? codecName(encoded) : name;
+  return name === encoded.codec.replace("_", "-") ? codecName(encoded) : name;
 }
 
 /** The codec, or an empty string if `displayName` already gives it. */

@@ -1,15 +1,7 @@
 // Texts about edit proxies.
 
 import { texts } from "../../i18n/language";
-import type { BurnIn, EditCodec, ProxyStatus } from "../../api/types";
-
-const CODECS: Record<EditCodec, string> = texts("CODECS", {
-  prores_proxy: "ProRes 422 Proxy",
-  prores_lt: "ProRes 422 LT",
-  dnxhr_lb: "DNxHR LB",
-  h264_intra: "H.264 All-Intra",
-  h264: "H.264 MP4",
-});
+import type { BurnIn, ProxyStatus } from "../../api/types";
 
 export const PROXIES = texts("PROXIES", {
   title: "Proxies",
@@ -25,7 +17,6 @@ export const PROXIES = texts("PROXIES", {
   exists: (preset: string) => `The ${preset} proxy already exists.`,
   none: "No proxies yet.",
   loadFailed: "Could not load the proxies.",
-  codec: (codec: EditCodec) => CODECS[codec],
   lines: (lines: number) => `up to ${lines}p`,
   burnIn: ({ timecode, name }: BurnIn) =>
     timecode && name

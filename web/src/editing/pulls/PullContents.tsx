@@ -4,7 +4,7 @@ import { useState, type ReactNode } from "react";
 import type { Pull, PullFile } from "../../api/types";
 import { bytes, grouped, quoteCommands } from "../../lib/format";
 import { Icon, type IconName } from "../../ui/Icon";
-import { Chip, type Tone } from "../../ui/StateChip";
+import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
 import { NameCell, Table, type Column } from "../../ui/Table";
 import { FormatWarning } from "../formats/FormatNote";
 import { missingLabel, wordsFor, type Origin } from "./origin";
@@ -156,10 +156,10 @@ function framesOf({ kind, status, in_frame, out_frame, has_whole_gops }: PullFil
 }
 
 function statusChip({ status }: PullFile) {
-  const [tone, icon] = STATUS_STYLES[status];
+  const [tone, icon] = STATUS_STYLES[status] ?? UNKNOWN_STYLE;
   return (
     <Chip tone={tone} icon={icon}>
-      {PULL.states[status]}
+      {PULL.states[status] ?? status}
     </Chip>
   );
 }

@@ -8,7 +8,7 @@ import { orderClips, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
 import { hasKeyboard } from "../../lib/keyboard";
 import { messageOf } from "../../lib/errors";
-import { Chip, type Tone } from "../../ui/StateChip";
+import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
 import { totalBytes } from "../../library/parts";
 import { moveToTrash } from "../../library/trash/moveToTrash";
@@ -179,7 +179,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
   const client = useQueryClient();
   const [renaming, setRenaming] = useState(false);
   const [isChoosingFormat, setChoosingFormat] = useState(false);
-  const [tone, icon] = STATUS_STYLES[clip.status];
+  const [tone, icon] = STATUS_STYLES[clip.status] ?? UNKNOWN_STYLE;
   const needsRender = clip.status === "virtual" || clip.status === "failed";
   const canChangeFormat = !isAudio && (can.originals || !clip.needs_original_permission);
   const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
@@ -294,7 +294,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
         ))}
       </div>
       <Chip tone={tone} icon={icon}>
-        {SUBCLIPS.states[clip.status]}
+        {SUBCLIPS.states[clip.status] ?? clip.status}
         {clip.status === "rendering" && clip.progress_permille !== undefined && (
           <span className="numeric"> {percent(clip.progress_permille)}</span>
         )}

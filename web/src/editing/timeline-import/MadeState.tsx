@@ -48,7 +48,7 @@ export function MadeState({ made, tabIndex }: { made: Made; tabIndex: number }) 
       {clip && <DownloadLink className="cut-made" clip={clip} can={can} tabIndex={tabIndex} />}
       {(clip?.status === "queued" || clip?.status === "rendering") && (
         <Chip tone="busy" icon="progress">
-          {SUBCLIPS.states[clip.status]}
+          {SUBCLIPS.states[clip.status] ?? clip.status}
           {clip.status === "rendering" && (
             <span className="numeric"> {percent(clip.progress_permille ?? 0)}</span>
           )}

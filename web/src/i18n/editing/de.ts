@@ -388,14 +388,6 @@ export default {
     exists: (preset) => `Der Proxy (${preset}) ist bereits vorhanden.`,
     none: "Dieses Video hat noch keine.",
     loadFailed: "Die Proxys konnten nicht geladen werden.",
-    codec: (codec) =>
-      ({
-        prores_proxy: "ProRes 422 Proxy",
-        prores_lt: "ProRes 422 LT",
-        dnxhr_lb: "DNxHR LB",
-        h264_intra: "H.264 All-Intra",
-        h264: "H.264 MP4",
-      })[codec],
     lines: (lines) => `bis ${lines}p`,
     burnIn: ({ timecode, name }) =>
       timecode || name
@@ -475,6 +467,7 @@ export default {
     includeAll: "Alle angezeigten Events auswählen",
     columns: { list: "Event", video: "Video", match: "Zuordnung" },
     event: (number, name, start, end) => `Event ${number}: ${name}, ${start} bis ${end}`,
+    repeatedBy: (numbers) => `Auch ${numbers.length === 1 ? "Event" : "Events"} ${numbers.join(", ")}`,
     unnamed: "Unbenannt",
     candidates: (number) => `Video für Event ${number}`,
     watch: (name) => `Vorschau dieses Bereichs von ${name}`,

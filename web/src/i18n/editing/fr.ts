@@ -370,14 +370,6 @@ export default {
     exists: (preset) => `Le proxy ${preset} existe déjà.`,
     none: "Cette vidéo n’en a pas encore.",
     loadFailed: "Impossible de charger les proxys.",
-    codec: (codec) =>
-      ({
-        prores_proxy: "ProRes 422 Proxy",
-        prores_lt: "ProRes 422 LT",
-        dnxhr_lb: "DNxHR LB",
-        h264_intra: "H.264 All-Intra",
-        h264: "H.264 MP4",
-      })[codec],
     lines: (lines) => `jusqu’à ${lines}p`,
     burnIn: ({ timecode, name }) =>
       timecode && name
@@ -460,6 +452,7 @@ export default {
     includeAll: "Sélectionner tous les plans affichés",
     columns: { list: "Plan", video: "Vidéo", match: "Correspondance" },
     event: (number, name, start, end) => `Plan ${number} : ${name}, de ${start} à ${end}`,
+    repeatedBy: (numbers) => `Aussi ${numbers.length === 1 ? "le plan" : "les plans"} ${numbers.join(", ")}`,
     unnamed: "Sans nom",
     candidates: (number) => `Vidéo du plan ${number}`,
     watch: (name) => `Prévisualiser cette plage de ${name}`,

@@ -135,8 +135,6 @@ export default {
     importTimeline: "Timeline importieren…",
     bins: "Bins",
     noBins: "Erstellen Sie eine Bin und ziehen Sie Videos hinein.",
-    cards: "Karten",
-    storages: "Externer Speicher",
     inside: (folder) => `Ordner in ${folder}`,
     offlineStorages: "Speicher offline",
     away: (folder) => `${folder} ist offline: Kein laufender Knoten kann darauf zugreifen.`,

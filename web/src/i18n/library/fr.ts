@@ -135,8 +135,6 @@ export default {
     importTimeline: "Importer une timeline…",
     bins: "Chutiers",
     noBins: "Créez un chutier, puis faites-y glisser des vidéos.",
-    cards: "Cartes",
-    storages: "Stockage externe",
     inside: (folder) => `Dossiers dans ${folder}`,
     offlineStorages: "Stockage hors ligne",
     away: (folder) => `${folder} est hors ligne : aucun nœud actif ne peut y accéder.`,

@@ -22,7 +22,6 @@ export function binTree(
   const byParent = new Map<string | null, Bin[]>();
   for (const bin of bins) {
     if (hidden.has(bin.id)) continue;
-    // Nodes of older versions have no bins in bins.
     const parent = bin.parent ?? null;
     byParent.set(parent, [...(byParent.get(parent) ?? []), bin]);
   }

@@ -14,7 +14,6 @@ import { LIBRARY } from "../strings";
 import { changeFields, useFields, type FieldChanges } from "./api";
 import { bulkChangeOf, commonFields, duplicateName, type Row } from "./change";
 import { labelOf } from "./fieldOf";
-import { withLabelFallback } from "./labelFallback";
 import { FIELDS as F } from "./strings";
 import { SuggestingInput } from "./SuggestingInput";
 
@@ -47,12 +46,12 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
     await changeFields(undo).catch((error: Error) => notify(error.message, { tone: "bad" }));
     for (const key of REFETCHED) void client.invalidateQueries({ queryKey: [key] });
   };
-  const save = async (rows: readonly Row[]) => {
-    const duplicate = duplicateName(rows);
+  const save = async () => {
+    const duplicate = duplicateName(added);
     if (duplicate) throw new Error(F.duplicate(duplicate));
     // A suggested label stands for its field, whose name can be unrelated to it.
     const labels: Record<string, string> = {};
-    const newFields = rows
+    const newFields = added
       .filter(({ value }) => value.trim())
       .map(({ name, value }) => {
         const text = name.trim();
@@ -69,9 +68,7 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
       found.delete(name);
       if (value && found.size === 1) labels[name] = labelOf(videos, name);
     }
-    // Older nodes refuse `labels`.
-    const body = { videos: ids, fields: changes, ...(Object.keys(labels).length > 0 && { labels }) };
-    const { skipped, undo } = await changeFields(body);
+    const { skipped, undo } = await changeFields({ videos: ids, fields: changes, labels });
     const action = undo ? { name: SHELL.undo, run: () => void revert(undo) } : null;
     reportSkipped(client, skipped);
     if (skipped.length < ids.length) notify(F.changed(subject(ids.length - skipped.length)), { action });
@@ -81,7 +78,7 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
       title={F.of(subject(videos.length))}
       action={F.save}
       refetch={[...REFETCHED]}
-      onSubmit={() => withLabelFallback(added, save)}
+      onSubmit={save}
       onClose={onClose}
     >
       <div className="video-fields bulk-fields">

@@ -11,15 +11,13 @@ import { takeFocus } from "../../lib/hooks";
 import { Icon } from "../../ui/Icon";
 import { duplicateName, labelledChangeOf, type LabelledRow, type Row } from "./change";
 import { labelOf } from "./fieldOf";
-import { withLabelFallback } from "./labelFallback";
 import { FIELDS as F } from "./strings";
 
 export function Fields({ video }: { video: Video }) {
   const canEdit = useHasLevel(video.project, "editor");
   const [isEditing, setEditing] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
-  // A node that isn't upgraded yet doesn't send fields.
-  const { fields = {} } = video;
+  const { fields } = video;
   const entries = Object.entries(fields);
   if (entries.length === 0 && !canEdit) return null;
   const close = () => {
@@ -76,8 +74,8 @@ function Form({ video, fields, onClose }: { video: Video; fields: Video["fields"
   const edit = (key: number, part: Partial<Row>) =>
     setRows((all) => all.map((row) => (row.key === key ? { ...row, ...part } : row)));
   const duplicate = duplicateName(rows);
-  const save = async (edited: readonly LabelledRow[]) => {
-    const change = labelledChangeOf(before, edited);
+  const save = async () => {
+    const change = labelledChangeOf(before, rows);
     if (Object.keys(change.labels).length > 0) {
       await request("PATCH", "/fields", { body: { videos: [video.id], ...change } });
     } else if (Object.keys(change.fields).length > 0) {
@@ -88,7 +86,7 @@ function Form({ video, fields, onClose }: { video: Video; fields: Video["fields"
   };
   const submit = async (event: FormEvent) => {
     event.preventDefault();
-    if (!duplicate && (await run(() => withLabelFallback(rows, save)))) onClose();
+    if (!duplicate && (await run(save))) onClose();
   };
   return (
     <form onSubmit={(event) => void submit(event)}>

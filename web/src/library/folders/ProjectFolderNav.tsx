@@ -18,7 +18,7 @@ import { sourcesQuery, useCardOfFolder } from "../cards/queries";
 import { EraseStatus, isSettled, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
 import { urlOf } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
-import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
+import { FOLDER_QUERIES, moveItems } from "./api";
 import { fileDrop } from "./fileDrop";
 import { FolderLinks } from "./FolderLinks";
 import { useFolder } from "./queries";
@@ -33,10 +33,9 @@ export default function ProjectFolderNav(listed: ListedItems) {
   const client = useQueryClient();
   const me = useMe().data;
   const { run } = useChange(...FOLDER_QUERIES);
-  const hasFolders = useHasFolders(videos);
-  const { data, error, isError, refetch } = useFolder(hasFolders ? project : null, in_folder);
+  const { data, error, isError, refetch } = useFolder(project, in_folder);
   const card = useCardOfFolder(view, videos);
-  if (!hasFolders || (error instanceof ApiError && error.status === 404)) return null;
+  if (error instanceof ApiError && error.status === 404) return null;
 
   const canEdit = hasRole(me, "editor", project);
   const openFolder = in_folder ?? project;

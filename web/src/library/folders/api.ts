@@ -1,30 +1,19 @@
 // Changes to the folders of a project.
 
-import { useQuery, type QueryClient } from "@tanstack/react-query";
+import type { QueryClient } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import type { ProjectFolder, Video } from "../../api/types";
 import { SHELL } from "../../app/strings";
-import { fetchLevel } from "../../cluster/api";
 import { notify } from "../../ui/notify";
 import { BINS } from "../bins/strings";
 import { foldersPath } from "./queries";
 import { FOLDERS } from "./strings";
 
-/** The format level that introduced folders. */
-const FOLDER_LEVEL = 5;
 /** The API's limit for one request. */
 const MOVED_MAX = 200;
 
 /** The queries that a change affects. */
 export const FOLDER_QUERIES = ["project-folders", "videos", "video", "card"];
-
-/** Whether the cluster has folders; `undefined` while that is unknown. Loaded videos show it at once. */
-export function useHasFolders(videos: readonly Video[]): boolean | undefined {
-  const { data, isError } = useQuery({ queryKey: ["level"], queryFn: ({ signal }) => fetchLevel(signal) });
-  if (videos.some(({ folder_id }) => folder_id)) return true;
-  if (data) return data.level >= FOLDER_LEVEL;
-  return isError ? false : undefined;
-}
 
 const pathOf = ({ project, id }: Pick<ProjectFolder, "project" | "id">) =>
   `${foldersPath(project)}/${encode(id)}`;

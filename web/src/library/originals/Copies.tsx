@@ -32,8 +32,11 @@ function SafetyStatus({ original }: { original: NonNullable<Video["original"]> }
   if (state === "external") return null;
   const only = is_single_copy ? 1 : shortfall?.copies;
   return (
-    <Chip tone={only ? "warn" : TONES[state]} icon={state === "safe" && !only ? "check" : "alert"}>
-      {only ? COPIES.onlyCopies(only) : O.states[state]}
+    <Chip
+      tone={only ? "warn" : (TONES[state] ?? "warn")}
+      icon={state === "safe" && !only ? "check" : "alert"}
+    >
+      {only ? COPIES.onlyCopies(only) : (O.states[state] ?? state)}
     </Chip>
   );
 }

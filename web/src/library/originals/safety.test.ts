@@ -46,6 +46,10 @@ test("lists show the most urgent mark", () => {
   expect(safetyMark(video("lost", [], true))).toEqual({ tone: "bad", text: "Original missing" });
 });
 
+test("a state of a newer node is shown as it is, and not as safe", () => {
+  expect(safetyMark(video("mislaid" as SafetyState, []))).toEqual({ tone: "warn", text: "mislaid" });
+});
+
 test("the filter agrees with the API, and is kept in the URL", () => {
   const states: SafetyState[] = ["safe", "at_risk", "unreachable", "lost", "external"];
   const found = (original: VideoFilter["original"]) =>

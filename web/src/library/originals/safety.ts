@@ -14,5 +14,6 @@ export function safetyMark({ original, waiting_to_sync }: Video): SafetyMark | n
   if (state === "lost") return { tone: "bad", text: O.states.lost };
   if (state === "unreachable") return { tone: "warn", text: O.states.unreachable };
   if (waiting_to_sync) return { tone: "idle", text: O.waitingToSync };
-  return state === "at_risk" ? { tone: "warn", text: O.states.at_risk } : null;
+  if (!state || state === "safe" || state === "external") return null;
+  return { tone: "warn", text: O.states[state] ?? state };
 }

@@ -1,4 +1,4 @@
-// The folders of a studio's storage in the column of places. Each is loaded when it is opened.
+// The offline storages in the sidebar. Each folder is loaded when it is opened.
 
 import { useId, useState } from "react";
 import { useQuery } from "@tanstack/react-query";
@@ -17,13 +17,13 @@ interface StoragesProps {
   urlOfFolder: (folder: string) => string;
 }
 
-export function Storages({ isOfflineOnly, ...props }: StoragesProps & { isOfflineOnly: boolean }) {
-  const storages = useFolders(null).filter(({ is_away }) => is_away || !isOfflineOnly);
+export function Storages(props: StoragesProps) {
+  const storages = useFolders(null).filter(({ is_away }) => is_away);
   if (storages.length === 0) return null;
   return (
     <>
       <div className="places-head">
-        <h2>{isOfflineOnly ? P.offlineStorages : P.storages}</h2>
+        <h2>{P.offlineStorages}</h2>
       </div>
       <ul>
         {storages.map((folder) => (

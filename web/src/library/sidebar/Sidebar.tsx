@@ -1,5 +1,4 @@
-// The library's sidebar: fixed views, saved searches, projects with their folders, and bins. A cluster whose format
-// level has no folders lists its storages and cards instead.
+// The library's sidebar: fixed views, saved searches, projects with their folders, and bins.
 
 import "./sidebar.css";
 import { useEffect } from "react";
@@ -13,10 +12,8 @@ import { LABELS } from "../tags/strings";
 import { LIBRARY } from "../strings";
 import { SIDEBAR as P } from "./strings";
 import { Bins } from "../bins/Bins";
-import { useHasFolders } from "../folders/api";
 import { LIBRARY_DROP } from "../folders/fileDrop";
 import { FolderTree } from "../folders/FolderTree";
-import { DRAGGED_VIDEOS } from "./drag";
 import { changeLabels } from "../tags/labels";
 import { PlaceLink } from "./SidebarLink";
 import { SavedSearches } from "../search/SavedSearches";
@@ -38,11 +35,10 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
   const { move, moveDialog } = useMove();
   const facets = useFacets().data;
   const cards = facets?.cards ?? [];
-  const hasFolders = useHasFolders(videos);
   const { data: me, isFetched } = useMe();
   // The sections below the projects wait for them, so that they don't move.
-  const hasLoadedProjects = hasFolders !== undefined && (me !== undefined || isFetched);
-  const { person = null, projects = [] } = me ?? {};
+  const hasLoadedProjects = me !== undefined || isFetched;
+  const person = me?.person;
   // No event reports a new card, but its videos name it.
   const behind = useDebounced(facets ? cardsBehind(videos, cards) : "", 500);
   useEffect(() => {
@@ -87,30 +83,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
         )}
       </ul>
       <SavedSearches view={view} here={here} searches={facets?.searches ?? []} />
-      {hasFolders && <FolderTree view={view} urlAt={at} videosOf={dragged} onMoveToProject={move} />}
-      {hasFolders === false && projects.length > 1 && (
-        <>
-          <div className="places-head">
-            <h2>{ACCESS.projects}</h2>
-          </div>
-          <ul>
-            {projects.map((project) => {
-              const onDrop = (ids: string) => void move(dragged(ids.split(",")), project);
-              return (
-                <li key={project.id}>
-                  <PlaceLink
-                    to={at({ project: project.id })}
-                    here={here}
-                    icon="list"
-                    name={project.name}
-                    drops={project.level === "manager" ? [{ type: DRAGGED_VIDEOS, onDrop }] : []}
-                  />
-                </li>
-              );
-            })}
-          </ul>
-        </>
-      )}
+      <FolderTree view={view} urlAt={at} videosOf={dragged} onMoveToProject={move} />
       {hasLoadedProjects && (
         <Bins
           here={here}
@@ -125,23 +98,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           }}
         />
       )}
-      {hasLoadedProjects && (
-        <Storages isOfflineOnly={hasFolders} here={here} urlOfFolder={(folder) => at({ folder })} />
-      )}
-      {hasFolders === false && cards.length > 0 && (
-        <>
-          <div className="places-head">
-            <h2>{P.cards}</h2>
-          </div>
-          <ul>
-            {cards.map(({ id, name, videos: number }) => (
-              <li key={id}>
-                <PlaceLink to={at({ card: id })} here={here} icon="card" name={name} videos={number} />
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
+      {hasLoadedProjects && <Storages here={here} urlOfFolder={(folder) => at({ folder })} />}
       {moveDialog}
     </nav>
   );

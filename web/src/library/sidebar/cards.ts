@@ -1,4 +1,4 @@
-// Pure: whether the sidebar's camera cards are out of date.
+// Pure: whether the camera cards in the facets are out of date.
 
 import type { Facets, Video } from "../../api/types";
 

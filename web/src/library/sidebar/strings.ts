@@ -9,8 +9,6 @@ export const SIDEBAR = texts("SIDEBAR", {
   proxyRules: "Proxy rules",
   bins: "Bins",
   noBins: "Create a bin, then drag videos onto it.",
-  cards: "Cards",
-  storages: "External storage",
   inside: (folder: string) => `Folders in ${folder}`,
   offlineStorages: "Offline storage",
   away: (folder: string) => `${folder} is offline. None of the available nodes can access it.`,

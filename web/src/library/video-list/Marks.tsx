@@ -51,10 +51,10 @@ export function Tags({ video, q }: { video: Video; q: string }) {
           className="mark-tag mark-proxy"
           data-status={status}
           role="img"
-          aria-label={LIBRARY.proxy[status]}
-          title={LIBRARY.proxy[status]}
+          aria-label={LIBRARY.proxy[status] ?? status}
+          title={LIBRARY.proxy[status] ?? status}
         >
-          <Icon name={PROXY_ICONS[status]} />
+          <Icon name={PROXY_ICONS[status] ?? "clock"} />
           Proxy
         </span>
       )}

@@ -38,7 +38,7 @@ export function Deliveries({ webhook, onClose }: { webhook: Webhook; onClose: ()
             {
               name: ACCESS.status,
               cell: ({ state, status, error }) =>
-                [W.state[state], status ?? error].filter(Boolean).join(": "),
+                [W.state[state] ?? state, status ?? error].filter(Boolean).join(": "),
             },
             { name: ACCESS.time, cell: ({ at }) => <time dateTime={at}>{dayAndTime(at)}</time> },
             {

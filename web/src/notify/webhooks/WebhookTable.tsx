@@ -41,7 +41,7 @@ export function WebhookTable({ webhooks, onSecret }: { webhooks: readonly Webhoo
             name: W.kinds,
             cell: ({ kinds, alerts }) => {
               const isAll = KINDS.every((kind) => kinds.includes(kind));
-              const names = isAll ? [W.allKinds] : kinds.map((kind) => W.kind[kind]);
+              const names = isAll ? [W.allKinds] : kinds.map((kind) => W.kind[kind] ?? kind);
               return [...names, ...(alerts ? [W.alerts] : [])].join(", ");
             },
           },

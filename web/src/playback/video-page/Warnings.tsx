@@ -5,7 +5,7 @@ import { warningsOf } from "../../library/warnings";
 import { Icon } from "../../ui/Icon";
 import { VIDEO } from "./strings";
 
-export function Warnings({ video }: { video: Partial<Pick<Video, "warnings">> }) {
+export function Warnings({ video }: { video: Pick<Video, "warnings"> }) {
   const warnings = warningsOf(video);
   if (warnings.length === 0) return null;
   return (

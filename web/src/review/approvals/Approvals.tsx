@@ -21,8 +21,7 @@ const DECISIONS = ["approved", "needs_changes"] as const;
 
 export default function Approvals({ video, isFocused }: { video: Video; isFocused: boolean }) {
   const mayDecide = useHasLevel(video.project, "reviewer");
-  // Missing at a node that is not upgraded yet.
-  const verdicts = video.verdicts ?? [];
+  const { verdicts } = video;
   const client = useQueryClient();
   const person = useMe().data?.person ?? null;
   /** The decision that waits for a name, where nobody signs in. */

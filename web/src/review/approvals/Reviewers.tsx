@@ -26,8 +26,7 @@ export function Reviewers({ video }: { video: Video }) {
     enabled: mayAsk && hasPeople,
     staleTime: 60_000,
   });
-  // Missing at a node that is not upgraded yet.
-  const { waits_for: awaited = [], verdicts = [] } = video;
+  const { waits_for: awaited, verdicts } = video;
   const change = async (who: Partial<Awaited>, asked: boolean) => {
     setNaming(false);
     try {

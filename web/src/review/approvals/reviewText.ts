@@ -12,9 +12,8 @@ export const isAnyGuest = ({ name, link }: Awaited): boolean => name === link;
 
 /** `null` if there is no decision, and none is awaited. */
 export function reviewText({ review, waits_for = [] }: Pick<Video, "review" | "waits_for">): string | null {
-  // Missing at a node that is not upgraded yet.
   if (!review) return null;
-  if (review !== "waiting") return APPROVAL_WORDS[review];
+  if (review !== "waiting") return APPROVAL_WORDS[review] ?? review;
   const names = waits_for.flatMap((reviewer) => (isAnyGuest(reviewer) ? [] : reviewer.name));
   if (names.length === 0) return APPROVAL_WORDS.waitingForGuests;
   return APPROVAL_WORDS.waitingFor(

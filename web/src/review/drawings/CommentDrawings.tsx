@@ -30,8 +30,7 @@ export function NoteDrawings({ editor, frame, paused, aspect }: NoteDrawingsProp
     .filter(({ in_frame, out_frame }) => frame >= in_frame && frame < out_frame)
     // While the video plays, a single frame would only flash.
     .filter(({ in_frame, out_frame }) => paused || out_frame - in_frame > 1)
-    // Missing at a node that is not upgraded yet.
-    .flatMap((comment): readonly Stroke[] => comment.strokes ?? []);
+    .flatMap((comment): readonly Stroke[] => comment.strokes);
   return strokes.length > 0 ? (
     <div className="stage-layer">
       <Drawings strokes={strokes} aspect={aspect} />

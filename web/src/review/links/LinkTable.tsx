@@ -13,7 +13,7 @@ import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { Badge, NameCell, Table } from "../../ui/Table";
-import { changeShare, deleteShare, useHasOptions } from "./api";
+import { changeShare, deleteShare } from "./api";
 import { CopyButton } from "./CreatedLink";
 import { kindsOf } from "./downloads";
 import { lastDay } from "./endDay";
@@ -172,9 +172,8 @@ function Actions({ share, onEdit }: { share: Share; onEdit: () => void }) {
 }
 
 function EditDialog({ share, onClose }: { share: Share; onClose: () => void }) {
-  const hasOptions = useHasOptions();
   const save = (fields: FormData) => {
-    const { items, ends_at = null, ...entered } = enteredShare(fields, share.items, hasOptions);
+    const { items, ends_at = null, ...entered } = enteredShare(fields, share.items);
     return changeShare(share.id, {
       ...entered,
       // The node would refuse the unchanged items if one of the videos has been deleted since.
@@ -191,13 +190,7 @@ function EditDialog({ share, onClose }: { share: Share; onClose: () => void }) {
       onSubmit={save}
       onClose={onClose}
     >
-      <ShareFields
-        title={share.title}
-        items={share.items}
-        project={share.project}
-        share={share}
-        hasOptions={hasOptions}
-      />
+      <ShareFields title={share.title} items={share.items} project={share.project} share={share} />
     </FormDialog>
   );
 }

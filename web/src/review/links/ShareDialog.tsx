@@ -10,7 +10,7 @@ import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { CopyButton, CreatedLink } from "./CreatedLink";
 import { enteredShare, ShareFields } from "./ShareFields";
 import { idsOf, isActiveFor } from "./activeLinks";
-import { createShare, useHasOptions, useShares, useStringoutsWith } from "./api";
+import { createShare, useShares, useStringoutsWith } from "./api";
 
 interface ShareDialogProps {
   /** Name of what the link shows. */
@@ -23,13 +23,12 @@ interface ShareDialogProps {
 }
 
 export default function ShareDialog({ name, items, project, stringouts, onClose }: ShareDialogProps) {
-  const hasOptions = useHasOptions();
   const [made, setMade] = useState<{ share: Share; isCopied: boolean } | null>(null);
   // The form closes itself after it has created the link, but the link is shown next.
   const isCreated = useRef(false);
   const create = async (fields: FormData) => {
     const share = await createShare({
-      ...enteredShare(fields, items, hasOptions),
+      ...enteredShare(fields, items),
       ...(stringouts && { stringouts: [...stringouts] }),
     });
     setMade({ share, isCopied: await copyText(share.url) });
@@ -56,7 +55,7 @@ export default function ShareDialog({ name, items, project, stringouts, onClose 
       onClose={() => isCreated.current || onClose()}
     >
       <ActiveLinks items={items} stringouts={stringouts ?? []} />
-      <ShareFields title={name} items={items} project={project} share={null} hasOptions={hasOptions} />
+      <ShareFields title={name} items={items} project={project} share={null} />
     </FormDialog>
   );
 }

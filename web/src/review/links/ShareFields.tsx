@@ -18,11 +18,9 @@ interface ShareFieldsProps {
   project: string | undefined;
   /** The link that is changed; `null` for a new one. */
   share: Share | null;
-  /** See `useHasOptions`. */
-  hasOptions: boolean;
 }
 
-export function ShareFields({ title, items, project, share, hasOptions }: ShareFieldsProps) {
+export function ShareFields({ title, items, project, share }: ShareFieldsProps) {
   const only = items.length === 1 ? items[0] : undefined;
   const hasSubclips = items.some(({ clip }) => clip);
   const [restricts, setRestricts] = useState(share?.restrict_subclips ?? true);
@@ -32,11 +30,7 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
   const can = usePermissions(project ? [project] : []);
   const lacksOriginals = needsOriginals && downloads.includes("subclip") && !downloads.includes("original");
   // A link from the CLI can have any combination, which stays a choice.
-  const choices = [
-    ...downloadChoices(items, restricts, hasOptions, needsOriginals && can.originals),
-    saved,
-    downloads,
-  ];
+  const choices = [...downloadChoices(items, restricts, needsOriginals && can.originals), saved, downloads];
   if (lacksOriginals && can.originals) choices.push([...downloads, "original"]);
   const byValue = new Map(choices.map((kinds) => [String(kinds), kinds]));
   return (
@@ -98,25 +92,23 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
           {S.needsOriginals} {can.originals ? S.chooseOriginals : S.askManager}
         </p>
       )}
-      {hasOptions && (
-        <Choices label={S.protection}>
-          {hasSubclips && (
-            <Choice
-              name="restrict"
-              label={S.onlySubclip}
-              hint={S.onlySubclipHint}
-              checked={restricts}
-              onChange={(event) => setRestricts(event.currentTarget.checked)}
-            />
-          )}
+      <Choices label={S.protection}>
+        {hasSubclips && (
           <Choice
-            name="watermark"
-            label={S.watermark}
-            hint={S.watermarkHint}
-            defaultChecked={share?.watermark ?? false}
+            name="restrict"
+            label={S.onlySubclip}
+            hint={S.onlySubclipHint}
+            checked={restricts}
+            onChange={(event) => setRestricts(event.currentTarget.checked)}
           />
-        </Choices>
-      )}
+        )}
+        <Choice
+          name="watermark"
+          label={S.watermark}
+          hint={S.watermarkHint}
+          defaultChecked={share?.watermark ?? false}
+        />
+      </Choices>
       <div className="share-pair">
         <Field label={S.password}>
           <input
@@ -164,7 +156,7 @@ export const downloadsText = (kinds: readonly Kind[]): string =>
   kinds.map((kind) => S.downloads[kind]).join(" + ");
 
 /** What was entered. The passphrase is missing if the field was left empty. */
-export function enteredShare(fields: FormData, items: readonly ShareItem[], hasOptions: boolean): NewShare {
+export function enteredShare(fields: FormData, items: readonly ShareItem[]): NewShare {
   const text = (name: string) => String(fields.get(name) ?? "").trim();
   const only = items[0]?.video ?? items[0]?.newest_of;
   const shown = text("shown");
@@ -178,8 +170,9 @@ export function enteredShare(fields: FormData, items: readonly ShareItem[], hasO
     verdicts: fields.has("verdicts"),
     download: kinds.filter((kind) => kind && kind !== "mp4") as ShareDownload[],
     ends_at: endOf(text("day")),
-    ...(hasOptions && { watermark: fields.has("watermark"), download_mp4: kinds.includes("mp4") }),
-    ...(hasOptions && items.some(({ clip }) => clip) && { restrict_subclips: fields.has("restrict") }),
+    watermark: fields.has("watermark"),
+    download_mp4: kinds.includes("mp4"),
+    ...(items.some(({ clip }) => clip) && { restrict_subclips: fields.has("restrict") }),
     ...(fields.has("open") ? { passphrase: null } : passphrase && { passphrase }),
   };
 }

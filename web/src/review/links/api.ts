@@ -4,7 +4,6 @@ import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import { usePolling } from "../../api/queries";
 import type { NewShare, Page, Share, ShareChange, Stringout } from "../../api/types";
-import { useLevel } from "../../cluster/queries";
 
 export function useShares() {
   return useQuery({
@@ -22,15 +21,6 @@ export function useStringoutsWith(video: string | undefined) {
     enabled: video !== undefined,
     staleTime: 0,
   });
-}
-
-/**
- * Whether the cluster's format level allows watermarks, MP4 downloads and restricted subclips. It is assumed to until
- * the level is known, so that a subclip is never shared without its restriction by accident.
- */
-export function useHasOptions(): boolean {
-  const { data } = useLevel();
-  return (data?.level ?? 3) >= 3;
 }
 
 export function createShare(share: NewShare) {

@@ -4,12 +4,12 @@ import { downloadChoices, kindsOf } from "./downloads";
 
 test("a link offers only the downloads that its items have", () => {
   const choices = (...given: Parameters<typeof downloadChoices>) => downloadChoices(...given).map(String);
-  expect(choices([{ video: "a" }], true, true)).toEqual(["", "mp4", "mp4,proxy", "mp4,proxy,original"]);
-  expect(choices([], true, true)).toEqual(["", "mp4"]);
+  expect(choices([{ video: "a" }], true)).toEqual(["", "mp4", "mp4,proxy", "mp4,proxy,original"]);
+  expect(choices([], true)).toEqual(["", "mp4"]);
+  expect(choices([{ clip: "a" }], true)).toEqual(["", "mp4"]);
+  expect(choices([{ clip: "a" }], false)).toEqual(["", "subclip"]);
+  expect(choices([{ clip: "a" }], false, true)).toEqual(["", "subclip", "subclip,original"]);
   expect(choices([{ clip: "a" }], true, true)).toEqual(["", "mp4"]);
-  expect(choices([{ clip: "a" }], false, true)).toEqual(["", "subclip"]);
-  expect(choices([{ clip: "a" }], false, true, true)).toEqual(["", "subclip", "subclip,original"]);
-  expect(choices([{ clip: "a" }], true, true, true)).toEqual(["", "mp4"]);
   const kinds = (items: ShareItem[]) =>
     String(
       kindsOf({

@@ -31,14 +31,13 @@ export function kindsOf(
 export function downloadChoices(
   items: readonly ShareItem[],
   restricts: boolean,
-  hasOptions: boolean,
   addsOriginals = false,
 ): Kind[][] {
   const hasVideos = items.some(({ clip }) => !clip);
   // String-outs and restricted subclips never offer the files of their sources.
-  const subclip = items.some(({ clip }) => clip) && !(restricts && hasOptions);
+  const subclip = items.some(({ clip }) => clip) && !restricts;
   const offers = {
-    mp4: hasOptions && (hasVideos || !subclip),
+    mp4: hasVideos || !subclip,
     subclip,
     proxy: hasVideos,
     original: hasVideos || (subclip && addsOriginals),

@@ -92,8 +92,7 @@ export const intakeOf = (plan: Plan, { intake }: { intake: number | null }) =>
 
 /** The tus metadata that says where a file goes. */
 export function metadataOf(plan: Plan, planned: Planned): Record<string, string> {
-  const { project } = plan;
-  const card = planned.is_off_card ? null : plan.card;
+  const { project, card } = plan;
   const intake = intakeOf(plan, planned);
   return {
     project,

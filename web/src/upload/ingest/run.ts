@@ -167,7 +167,7 @@ async function follow(ingest: Ingest, plan: Plan, report: Report) {
       file: planned.file,
       metadata: metadataOf(plan, planned),
       folder: listing.name,
-      card: planned.is_off_card ? null : outline.card,
+      card: outline.card,
       into: options.into,
       firstFrame: planned.role === "media" ? options.firstFrame : 0,
     }));
