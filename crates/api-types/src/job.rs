@@ -99,9 +99,7 @@ pub struct RetryJobs {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PrioritiseJobs {
-    #[serde(default)]
     pub video: Option<VideoId>,
-    #[serde(default)]
     pub card: Option<CardId>,
     pub priority: Priority,
 }

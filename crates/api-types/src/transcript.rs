@@ -149,16 +149,12 @@ pub struct CueChange {
     pub start_ms: u64,
     pub end_ms: u64,
     /// The new text. An empty text deletes the cue's words.
-    #[serde(default)]
     pub text: Option<String>,
     /// The speaker from this cue until the next named one. An empty name means an unknown speaker.
-    #[serde(default)]
     pub speaker: Option<String>,
     /// If set, the request fails with status 409 unless this is the cue's current text.
-    #[serde(default)]
     pub expected_text: Option<String>,
     /// The same for the cue's speaker. An empty name expects a cue without one.
-    #[serde(default)]
     pub expected_speaker: Option<String>,
     /// Discards the cue's corrections.
     #[serde(default)]

@@ -16,7 +16,6 @@ pub struct CreateApiToken {
     pub name: String,
     /// Limit for the total size of the originals uploaded with this token, in bytes; unlimited if
     /// `null` or left out.
-    #[serde(default)]
     pub quota_bytes: Option<u64>,
     #[serde(default)]
     pub access: TokenAccess,
@@ -28,13 +27,11 @@ pub struct CreateApiToken {
 pub struct TokenAccess {
     /// The token's role in each project, by project id. If `null` or left out, the token has `role`
     /// in all projects that aren't restricted or archived.
-    #[serde(default)]
     pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
     /// The role of a token without `projects`; `editor` if left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<AccessLevel>,
     /// When the token expires. It never expires if this is `null` or left out.
-    #[serde(default)]
     pub valid_until: Option<Timestamp>,
 }
 

@@ -53,9 +53,7 @@ pub enum FoundBy {
 pub struct AudioChoice {
     /// Where the recording starts on the video's timeline, in nanoseconds. Defaults to the detected
     /// offset.
-    #[serde(default)]
     pub start_ns: Option<i64>,
     /// `false` confirms the match but keeps playing the camera's audio. Defaults to `true`.
-    #[serde(default)]
     pub is_used: Option<bool>,
 }

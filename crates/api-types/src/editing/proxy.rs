@@ -126,10 +126,8 @@ pub struct PresetChange {
     pub codec: EditCodec,
     /// Maximum length of the shorter side in pixels, 64 to 4320. If it is `null` or left out, it is
     /// 540, or 4320 with a master codec.
-    #[serde(default)]
     pub lines: Option<u32>,
     /// Hash of the LUT to apply, as returned by `POST /luts`; none if `null` or left out.
-    #[serde(default)]
     pub lut: Option<String>,
     #[serde(default)]
     pub burn_in: BurnIn,

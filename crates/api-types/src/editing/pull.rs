@@ -77,14 +77,11 @@ pub struct PullEvent {
     /// The event's number in the timeline, such as `008`.
     pub event: String,
     /// The event's name in the timeline.
-    #[serde(default)]
     pub name: Option<String>,
     /// The file or reel name in the timeline. With it, an uploaded edit proxy is replaced by its
     /// original. Leave it out to pull exactly the video `video_id`.
-    #[serde(default)]
     pub media: Option<String>,
     /// `null` if no video matches. The event is then listed in `missing`.
-    #[serde(default)]
     pub video_id: Option<VideoId>,
     /// The first frame that the cut shows, transitions included, counted from 0.
     #[serde(default)]
@@ -96,13 +93,10 @@ pub struct PullEvent {
     #[serde(default)]
     pub missing_frames: u64,
     /// Why no video was chosen, in full sentences. Only for an event without a `video_id`.
-    #[serde(default)]
     pub reason: Option<String>,
     /// The in point as the timeline writes it, for the pull list of an event without a `video_id`.
-    #[serde(default)]
     pub start: Option<String>,
     /// The out point as the timeline writes it.
-    #[serde(default)]
     pub end: Option<String>,
 }
 

@@ -170,7 +170,6 @@ pub struct ImportCut {
     /// First frame after the cut.
     pub out_frame: u64,
     /// If left out, the name consists of the video's name and the in point.
-    #[serde(default)]
     pub name: Option<String>,
     #[serde(default)]
     pub markers: Vec<ImportMarker>,

@@ -37,7 +37,6 @@ pub struct ProjectFolders {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewProjectFolder {
     /// Defaults to the top folder.
-    #[serde(default)]
     pub parent: Option<FolderId>,
     /// A name, or several that are separated by `/`.
     pub path: String,
@@ -48,9 +47,7 @@ pub struct NewProjectFolder {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ProjectFolderChange {
-    #[serde(default)]
     pub name: Option<String>,
-    #[serde(default)]
     pub parent: Option<FolderId>,
 }
 

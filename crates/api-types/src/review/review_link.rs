@@ -121,7 +121,6 @@ pub struct NewReviewLink {
     #[serde(default)]
     pub items: Vec<ReviewLinkItem>,
     /// The password that guests must enter, at least 4 characters long; `null` for none.
-    #[serde(default)]
     #[serde(rename = "passphrase")]
     pub password: Option<String>,
     /// When the link expires; by default, after 30 days. `null` keeps it valid until it is disabled.
@@ -311,7 +310,6 @@ pub struct Reviewer {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewReviewer {
-    #[serde(default)]
     #[serde(rename = "person")]
     pub user: Option<UserId>,
     /// Used instead of `person` in a cluster without users.
@@ -554,10 +552,8 @@ pub struct Leading {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewNote))]
 pub struct NewGuestComment {
     /// First frame, counted from 0. Required unless `in_frame_number` is given.
-    #[serde(default)]
     pub in_frame: Option<u64>,
     /// First frame after the commented range. By default, the comment is on a single frame.
-    #[serde(default)]
     pub out_frame: Option<u64>,
     /// In point as a frame number, such as 1001.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -11,7 +11,6 @@ pub struct ImportArchive {
     /// The name of an `[[archive]]` section.
     pub archive: String,
     /// Imports only the project that had this name when its files were archived.
-    #[serde(default)]
     pub project: Option<String>,
     /// Also imports the files whose deletion another catalogue has announced, and cancels it.
     #[serde(default)]
@@ -20,7 +19,6 @@ pub struct ImportArchive {
     #[serde(default)]
     pub dry_run: bool,
     /// The `next_cursor` of the previous response.
-    #[serde(default)]
     pub cursor: Option<String>,
 }
 

@@ -169,7 +169,6 @@ pub struct ArchiveWait {
 pub struct OriginalsStatusQuery {
     pub selection: OriginalSelection,
     /// Ignores the copies in other archives than this one.
-    #[serde(default)]
     pub archive: Option<String>,
 }
 

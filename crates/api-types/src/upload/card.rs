@@ -179,7 +179,6 @@ pub struct ExpectedFiles {
     /// The card key from `POST /api/v1/cards/match`.
     pub key: String,
     /// The card's project. Defaults to the account's default project.
-    #[serde(default)]
     pub project: Option<ProjectId>,
     pub files: Vec<ExpectedFile>,
     /// Paths of the folders that contain nothing.
@@ -197,10 +196,8 @@ pub struct ExpectedFile {
     pub size_bytes: u64,
     /// Hash of the whole file. Always send it if the card has a file at this path. Otherwise you can
     /// leave it out, and the node records it when the file arrives.
-    #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<BlobHash>,
     /// Modification time, in milliseconds since 1970.
-    #[serde(default)]
     pub modified_ms: Option<i64>,
 }

@@ -16,7 +16,6 @@ pub const LISTING_BYTES_MAX: usize = 64 << 20;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct IngestRequest {
     /// Defaults to the project of `options.into`, and then to the account's default project.
-    #[serde(default)]
     pub project: Option<ProjectId>,
     pub listing: IngestListing,
     pub options: IngestOptions,
@@ -28,10 +27,8 @@ pub struct IngestRequest {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct IngestListing {
     /// Name of the folder; `null` for files that were chosen one by one.
-    #[serde(default)]
     pub name: Option<String>,
     /// Absolute path of the folder, if the client knows it.
-    #[serde(default)]
     pub source_folder: Option<String>,
     pub files: Vec<IngestFile>,
     /// Entries that may hold data, but that the client can't list or send. Each counts as missing
@@ -50,15 +47,12 @@ pub struct IngestFile {
     pub path: String,
     pub size_bytes: u64,
     /// Modification time, in milliseconds since 1970.
-    #[serde(default)]
     pub modified_ms: Option<i64>,
     /// The sample, as for `POST /api/v1/cards/match`, if a plan has asked for it. Send 64 zeros if
     /// the file can't be read.
-    #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub sample: Option<BlobHash>,
     /// Hash of the whole file, if a plan has asked for it. Send 64 zeros if the file can't be read.
-    #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<BlobHash>,
 }
@@ -70,16 +64,13 @@ pub struct IngestFile {
 pub struct IngestOptions {
     pub detect: Detect,
     /// The folder to upload into; by default, the project's top folder.
-    #[serde(default)]
     pub into: Option<FolderId>,
     /// Folders to find or create below `into`, separated by `/`.
     #[serde(default)]
     pub into_path: String,
     /// Selects one sequence, such as `sh010.####.exr`. Only its frames and its audio are sent.
-    #[serde(default)]
     pub pattern: Option<String>,
     /// Replaces the source folder of every sequence and file.
-    #[serde(default)]
     pub source_name: Option<String>,
     /// Whether a file from another card or source folder can be a duplicate too.
     #[serde(default)]

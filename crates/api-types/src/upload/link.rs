@@ -51,7 +51,6 @@ pub struct NewUploadLink {
     #[serde(default)]
     pub message: String,
     /// Defaults to the project that your own uploads go to.
-    #[serde(default)]
     pub project: Option<ProjectId>,
     pub expires_at: Timestamp,
     /// Limit for the total size of the link's files.

@@ -14,21 +14,17 @@ pub struct Quic {
     pub port: u16,
     /// The only address on which the node listens; `null` if it listens on all. Clients that sent
     /// this request over loopback have to use this address.
-    #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub listens_on: Option<IpAddr>,
     /// Name in the node's certificate, to be sent in the TLS handshake.
     pub server_name: String,
     /// The cluster's CA certificate in PEM format. Clients should trust only this CA.
     pub authority_pem: String,
-    /// Name of the node. Nodes before 0.4.0 don't send it, and can't resume a tus upload by its key.
-    #[serde(default)]
+    /// Name of the node.
     pub node: Option<String>,
     /// The node's site.
-    #[serde(default)]
     pub site: Option<String>,
     /// Lets the CLI download over QUIC for a day, with its usual credentials.
-    #[serde(default)]
     pub download_ticket: Option<String>,
     /// The QUIC hosts and ports of the other nodes that accept the ticket.
     #[serde(default)]

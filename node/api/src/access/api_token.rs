@@ -72,8 +72,7 @@ pub(crate) async fn limit(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
-/// older nodes understand it too.
+/// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`.
 fn scope(api: &Api, request: TokenAccess, clock: ClientClock) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,

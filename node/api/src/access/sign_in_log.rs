@@ -52,14 +52,14 @@ impl<S: Sync> FromRequestParts<S> for ClientAddress {
 }
 
 /// The details for the audit log.
-pub(crate) fn details(api: &Api, method: Method, client: ClientAddress) -> Box<SignInDetails> {
-    Box::new(SignInDetails {
+pub(crate) fn details(api: &Api, method: Method, client: ClientAddress) -> SignInDetails {
+    SignInDetails {
         method: method.name().to_owned(),
         address: client.peer.map(|address| address.to_string()),
         forwarded_for: client.forwarded.map(|address| address.to_string()),
         node: api.catalog.node(),
         offline_at: None,
-    })
+    }
 }
 
 /// Writes a sign-in to the node's log. The audit log gets its entry together with the session.
@@ -95,7 +95,7 @@ pub(super) async fn token_accepted(api: &Api, account: BlobHash, client: ClientA
     log_success(&name, Method::Token, client);
 
     if api.catalog.read(Catalog::has_users) && !api.catalog.is_disconnected() {
-        let details = details(api, Method::Token, client);
+        let details = Box::new(details(api, Method::Token, client));
         let command = Command::Users(UserCommand::TokenSignIn { account, details });
         if let Err(error) = api.catalog.propose(Caller::Node, command).await {
             warn!(%error, "cannot record a sign-in in the audit log");

@@ -199,7 +199,6 @@ pub(crate) async fn apply_file(
 /// List the changes that a cluster configuration file would make
 ///
 /// Checks the file like `POST /cluster/apply`, but changes nothing.
-// This is a route instead of a parameter, which older nodes would ignore and apply the file.
 #[utoipa::path(post, path = "/api/v1/cluster/apply/preview", tag = "nodes",
     request_body = Apply,
     responses((status = 200, body = Applied), (status = 403, body = Problem), (status = 409, body = Problem)))]

@@ -52,7 +52,6 @@ pub(crate) async fn list(
     Query(query): Query<ListQuery>,
     headers: HeaderMap,
 ) -> Result<Json<Page<ReviewLink>>, Error> {
-    // Released clients can send a `limit`, and still expect all links.
     let page_size = query.page_size.map_or(usize::MAX, |size| size.max(1));
     let before: Option<ReviewLinkId> = query
         .cursor

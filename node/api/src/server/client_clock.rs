@@ -19,7 +19,7 @@ use crate::state::Api;
 /// The time on the client's clock, in RFC 3339.
 const HEADER: &str = "reelmesh-client-time";
 /// The same in Unix milliseconds, as a parameter of `Accept`. The web UI uses it, because it can
-/// fail over to a released node, whose CORS rules refuse a request with [`HEADER`].
+/// fail over to another node, whose CORS rules refuse a request with [`HEADER`].
 const ACCEPT_PARAMETER: &str = "client-time";
 const MINUTE_MS: u64 = 60_000;
 

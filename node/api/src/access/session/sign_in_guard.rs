@@ -172,7 +172,7 @@ pub(crate) async fn open(
         }
     };
 
-    session.details = Some(sign_in_log::details(api, method, new.client));
+    session.details = Some(Box::new(sign_in_log::details(api, method, new.client)));
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
     } else {

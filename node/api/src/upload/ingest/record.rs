@@ -127,7 +127,7 @@ impl Planned {
         let mut reports: Vec<AddFile> = self
             .card_files(catalog, access, card.id)
             .into_iter()
-            .filter_map(|file| self.report(catalog, card, file))
+            .filter_map(|file| Self::report(catalog, card, file))
             .collect();
 
         let is_counted = catalog
@@ -146,7 +146,7 @@ impl Planned {
         reports
     }
 
-    fn report(&self, catalog: &Catalog, card: &PlannedCard, file: &IngestFile) -> Option<AddFile> {
+    fn report(catalog: &Catalog, card: &PlannedCard, file: &IngestFile) -> Option<AddFile> {
         let known = catalog.card(card.id)?;
         let path = file.path.as_str();
         let hash = if file.size_bytes == 0 {
@@ -160,8 +160,7 @@ impl Planned {
             None => file.size_bytes > 0 && known.empty.contains(path),
             Some(stored) if stored.blob? == hash => known.is_outdated(path, stored),
             // A recording that couldn't be sampled goes to a second card instead.
-            Some(_) if is_recording(path) => false,
-            Some(_) => true,
+            Some(_) => !is_recording(path),
         };
         is_needed.then(|| AddFile {
             video: stored.map(|stored| stored.id),
