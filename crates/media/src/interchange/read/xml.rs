@@ -6,7 +6,7 @@ use roxmltree::{Document, ParsingOptions};
 
 use super::{Error, Limit};
 
-/// Maximum number of elements, attributes and texts together.
+/// Maximum number of elements, attributes, texts and escaped characters together.
 pub(super) const NODES_MAX: usize = 3_000_000;
 
 /// Maximum nesting depth of elements. Readers recurse, and search among ancestors.
@@ -20,7 +20,9 @@ const PREFIXES_MAX: usize = 32;
 
 pub(crate) fn parse(text: &str) -> Result<Document<'_>, Error> {
     check_entities(text)?;
-    let nodes_max = NODES_MAX.saturating_sub(count_attributes(text)?);
+    // A text with an escaped character is copied, which takes about as much memory as a node.
+    let copies = text.matches('&').count();
+    let nodes_max = NODES_MAX.saturating_sub(count_attributes(text)? + copies);
 
     let options = ParsingOptions {
         // NLEs write a DOCTYPE declaration.
