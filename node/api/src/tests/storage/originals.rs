@@ -301,7 +301,7 @@ async fn a_cold_restore_needs_a_manager_who_confirms_its_size() {
         let refused = studio.post("manager", "restore", body).await;
         refused.check_problem(409, "cold_restore_unconfirmed");
         assert!(refused.json::<Problem>().detail.ends_with(" 10."));
-        assert!(refused.json::<Problem>().detail.contains(" 10 bytes "));
+        assert!(refused.json::<Problem>().detail.contains(" 10 B "));
     }
     let planned = studio.succeed("manager", "restore", json!({ "dry_run": true }));
     assert_eq!(planned.await["cold_bytes"], 10);
