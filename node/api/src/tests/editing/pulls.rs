@@ -451,7 +451,7 @@ async fn frames_that_turn_out_not_to_be_copyable_give_the_whole_original() {
     );
     assert_eq!(pull.files[0].downloads[0].path, "A001_01000000/A001.mxf");
     let reason = pull.files[0].reason.as_ref().unwrap();
-    assert!(reason.starts_with("The pull has the whole original of \"A001.mxf\" (10 bytes)"));
+    assert!(reason.starts_with("The pull has the whole original of \"A001.mxf\" (10 B)"));
 }
 
 #[tokio::test]

@@ -18,7 +18,8 @@ async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
     let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
     let published = |unit| move |c: &Catalog| is_published(c.generation(generation).unwrap(), unit);
     let outbox = node.outbox();
-    fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Audio(0)).await;
+    let is_audio = |unit| matches!(unit, Unit::Audio(_));
+    fixture::render_some(&node.catalog, id, &outbox, is_audio).await;
     node.publish_until(published(Unit::Audio(0))).await;
     fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(0)).await;
     let folders = rendering::Folders {
