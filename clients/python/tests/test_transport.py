@@ -139,7 +139,7 @@ class TransportTest(ScriptedTest):
         self.assertEqual(client.request("POST", "/bins", idempotency_key="key"), {"id": "b"})
 
     def test_a_change_whose_key_a_node_can_ignore_is_not_repeated(self) -> None:
-        for route in ["/api-tokens", "people/7/invitation", "/api/v1/fields/import?project=7"]:
+        for route in ["/api-tokens", "people/7/invitation", "/api/v1/cluster/apply?force=true"]:
             client = self.client(self.serve(problem(503, "starting"), hang_up, respond({})))
             with self.assertRaises(reelmesh.NetworkError):
                 client.request("POST", route, idempotency_key="key")

@@ -116,7 +116,7 @@ pub(crate) fn print_version(shared: &Shared, commit: Option<&str>) -> ExitCode {
     let value = serde_json::json!({ "version": version, "commit": commit, "format_level": level });
     let commit = commit.unwrap_or("unknown");
     let text = || format!("reelmesh {version} (commit {commit}, format level {level})");
-    crate::access::users::print(shared, &value, text);
+    crate::output::print(shared, &value, text);
     ExitCode::SUCCESS
 }
 

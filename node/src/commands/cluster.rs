@@ -12,6 +12,7 @@ use clap::Subcommand;
 use node_base::config::{Config, Outline, Role};
 use node_base::join_secret::JoinSecret;
 use node_cli::client::Client;
+use node_cli::output::print;
 use node_cli::{Error, Kind, Shared, examples, secret};
 use node_cluster::file_guard;
 use protocol::cluster::join::Token;
@@ -131,7 +132,6 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) fn print_secret(shared: &Shared, args: &SecretArgs) -> Result<(), Error> {
     let voters = match &args.from {
         Some(path) => JoinSecret::read(path, Role::Voter)
@@ -147,45 +147,34 @@ pub(crate) fn print_secret(shared: &Shared, args: &SecretArgs) -> Result<(), Err
     };
 
     let text = voters.for_role(role).to_text();
-    if shared.json {
-        println!("{}", serde_json::json!({ "secret": text }));
-    } else {
-        println!("{text}");
-    }
+    print(shared, &serde_json::json!({ "secret": text }), || {
+        text.clone()
+    });
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn finalise(shared: &Shared) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
-    // Each request raises the format level by one. Always send the first, so that a node that
-    // blocks the raise is reported as an error. After that, stop without an error if a node blocks
-    // it.
-    let mut is_first = true;
-    while after.next.is_some() && (is_first || after.waits_for.is_empty()) {
-        is_first = false;
+    if let Some(next) = after.next {
         after = match client.post_json("/cluster/level", &()).await {
             Ok(raised) => raised,
             Err(error) => {
                 // The leader may have raised it at the same time.
                 let now: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
-                if now.level <= after.level {
+                if now.level < next {
                     return Err(error);
                 }
                 now
             }
         };
     }
-    if shared.json {
-        println!("{}", serde_json::json!(after));
-    } else {
-        println!("The cluster is at data format level {}.", after.level);
-    }
+    print(shared, &after, || {
+        format!("The cluster is at data format level {}.", after.level)
+    });
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
     let (_, node) = args.machine.load()?;
     let token = args.token.ok_or_else(|| {
@@ -196,14 +185,16 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
     let id = app::join_only(&node, &token)
         .await
         .map_err(super::failure)?;
-    if shared.json {
-        println!("{}", serde_json::json!({ "node": id, "name": node.name }));
-    } else {
-        println!(
-            "{} joined the cluster as node {id}. Start it with `reelmesh serve`.",
-            node.name
-        );
-    }
+    print(
+        shared,
+        &serde_json::json!({ "node": id, "name": node.name }),
+        || {
+            format!(
+                "{} joined the cluster as node {id}. Start it with `reelmesh serve`.",
+                node.name
+            )
+        },
+    );
     Ok(())
 }
 
@@ -437,13 +428,10 @@ fn silent(nodes: &[Node], desired: &[Machine]) -> Vec<String> {
         .collect()
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 fn say(shared: &Shared, sentence: &str) {
-    if shared.json {
-        println!("{}", serde_json::json!({ "step": sentence }));
-    } else {
-        println!("{sentence}");
-    }
+    print(shared, &serde_json::json!({ "step": sentence }), || {
+        sentence.to_owned()
+    });
 }
 
 /// Returns the Raft membership that a machine has once the cluster matches the file.

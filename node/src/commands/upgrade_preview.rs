@@ -226,6 +226,7 @@ mod tests {
             let user = json!({
                 "id": UserId::LEAST, "name": name, "full_name": "", "is_admin": false,
                 "is_disabled": is_disabled, "is_invited": false, "created_at": at,
+                "is_by_directory": false,
             });
             from_value(user).unwrap()
         };
@@ -235,7 +236,8 @@ mod tests {
                 "project": ProjectId::LIBRARY, "items": [{ "clip": SubclipId::LEAST }],
                 "has_passphrase": false, "is_open": is_open, "comments": true, "verdicts": true,
                 "download": [], "created_at": at, "created_by": creator, "visits": [],
-                "restrict_subclips": is_restricted,
+                "restrict_subclips": is_restricted, "stringouts": [], "watermark": false,
+                "download_mp4": false, "approves_stringouts": false,
             });
             from_value(link).unwrap()
         };

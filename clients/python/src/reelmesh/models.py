@@ -61,7 +61,6 @@ class Video(Model):
 
     @property
     def folder_id(self) -> str | None:
-        """`None` below format level 5."""
         return self.data.get("folder_id")
 
     @property

@@ -3,8 +3,8 @@
 use api_types::access::audit::AuditVerification;
 use api_types::library::trash::AuditEntry;
 
-use super::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]

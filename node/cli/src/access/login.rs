@@ -13,6 +13,7 @@ use protocol::api_token::Secret;
 use super::totp;
 use crate::client::{Client, addresses};
 use crate::output::Part;
+use crate::output::print;
 use crate::{Error, Kind, Shared, environment, prompt};
 
 /// How long the CLI waits for the user to confirm the sign-in in a browser.
@@ -89,7 +90,6 @@ fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
     part.commit()
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let signed_in = match args.name {
         Some(name) => by_password(shared, name, args.code).await?,
@@ -100,11 +100,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         tokens.insert(key(address), signed_in.token.clone());
     }
     write(&tokens)?;
-    if shared.json {
-        println!("{}", serde_json::json!({ "person": signed_in.user }));
-    } else {
-        println!("Signed in as {}.", signed_in.user.name);
-    }
+    print(
+        shared,
+        &serde_json::json!({ "person": signed_in.user }),
+        || format!("Signed in as {}.", signed_in.user.name),
+    );
     Ok(())
 }
 

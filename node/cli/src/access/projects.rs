@@ -10,9 +10,10 @@ use protocol::time::Timestamp;
 use reqwest::Method;
 
 use super::token::Quota;
-use super::users::{find_user, print};
+use super::users::find_user;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::output::print;
 use crate::review::active_links::Links;
 use crate::storage::kept_copies;
 use crate::{Error, Kind, Shared, examples, progress, table};
@@ -227,15 +228,8 @@ async fn remove(shared: &Shared, client: &Client, project: &Project) -> Result<(
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<Project> = client.fetch("/projects", &[]).await?;
-    if shared.json {
-        page.items
-            .iter()
-            .for_each(|one| println!("{}", crate::json!(one)));
-        return Ok(());
-    }
     let row = |one: &Project| {
         [
             one.name.clone(),
@@ -244,8 +238,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             members(one),
         ]
     };
-    let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(["NAME", "VIDEOS", "STATE", "MEMBERS"], &rows);
+    let head = ["NAME", "VIDEOS", "STATE", "MEMBERS"];
+    table::print_list(shared, &page.items, "No projects.", head, row);
     Ok(())
 }
 

@@ -16,9 +16,9 @@ use reqwest::Method;
 
 use super::projects::find_project;
 use super::token_lookup::{Target, TokenName, join_tokens, only_token};
-use super::users::print;
 use crate::client::Client;
 use crate::cluster::{findings, pools};
+use crate::output::print;
 use crate::progress::confirm;
 use crate::review::active_links::Links;
 use crate::{Error, Kind, Shared, examples, table};

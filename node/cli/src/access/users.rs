@@ -7,6 +7,7 @@ use reqwest::Method;
 
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::output::print;
 use crate::review::active_links::Links;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -291,15 +292,6 @@ fn state(user: &User) -> String {
         state.push("administrator");
     }
     state.join(", ")
-}
-
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) fn print(shared: &Shared, value: &impl serde::Serialize, text: impl FnOnce() -> String) {
-    if shared.json {
-        println!("{}", crate::json!(value));
-    } else {
-        println!("{}", text());
-    }
 }
 
 /// Prints the link alone on its line, so that it can be copied and piped.

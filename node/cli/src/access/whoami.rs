@@ -3,8 +3,8 @@
 use api_types::access::users::Me;
 
 use super::login;
-use super::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::table::printable_lines;
 use crate::{Error, Kind, Shared};
 

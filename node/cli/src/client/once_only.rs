@@ -24,7 +24,7 @@ mod tests {
     #[test]
     fn the_method_and_the_whole_path_must_match() {
         assert!(contains(&Method::POST, "/people/7/invitation"));
-        assert!(contains(&Method::POST, "/fields/import?project=7"));
+        assert!(contains(&Method::POST, "/cluster/apply?force=true"));
         assert!(!contains(&Method::DELETE, "/tokens"));
         assert!(!contains(&Method::POST, "/stringouts"));
     }

@@ -315,7 +315,6 @@ fn voter_layout(nodes: &[Node]) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use protocol::id::NodeId;
     use protocol::safety::CopyShortfall;
     use serde_json::json;
 
@@ -325,14 +324,10 @@ mod tests {
     fn nodes(lines: &[&str]) -> Vec<Node> {
         let node = |(index, line): (usize, &&str)| {
             let words: Vec<&str> = line.split(' ').collect();
-            let node = json!({
-                "id": NodeId(1), "name": "", "site": words[0], "role": words[1], "member": "",
-                "leader": false, "address": "", "draining": false, "version": "", "state": words[2],
-                "lag": 0, "slots": 0, "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "",
-                "barred": [], "links": [], "seen_at": "2030-03-04T14:02:00Z",
-                "watches": (index == 0).then(|| json!([])),
-            });
-            serde_json::from_value(node).unwrap()
+            crate::cluster::nodes::sample(&json!({
+                "site": words[0], "role": words[1], "state": words[2],
+                "seen_at": "2030-03-04T14:02:00Z", "watches": (index == 0).then(|| json!([])),
+            }))
         };
         lines.iter().enumerate().map(node).collect()
     }

@@ -18,6 +18,7 @@ use super::pools;
 use crate::client::Client;
 use crate::library::originals;
 use crate::missing::Missing;
+use crate::output::print;
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, examples, missing, prompt, table};
 
@@ -152,7 +153,6 @@ fn is_needed(node: &Node) -> bool {
 }
 
 /// Returns the node's last state.
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn drain(
     shared: &Shared,
     client: &Client,
@@ -163,11 +163,7 @@ async fn drain(
     let path = format!("/nodes/{name}/drain");
     let mut node: Node = client.post_json(&path, &Drain { draining }).await?;
     let say = |node: &Node, text: &str| {
-        if shared.json {
-            println!("{}", crate::json!(node));
-        } else {
-            println!("{text}");
-        }
+        print(shared, node, || text.to_owned());
     };
     if !draining {
         say(&node, &format!("Node {name} is accepting jobs again."));
@@ -261,16 +257,13 @@ fn describe_removal(node: &Node) -> String {
     )
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     client
         .change(Method::POST, &format!("/nodes/{name}/restart"), &())
         .await?;
-    if shared.json {
-        println!("{}", serde_json::json!({ "restarting": name }));
-    } else {
-        println!("Node {name} is restarting.");
-    }
+    print(shared, &serde_json::json!({ "restarting": name }), || {
+        format!("Node {name} is restarting.")
+    });
     Ok(())
 }
 
@@ -629,30 +622,33 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
     }
 }
 
+/// An online worker, unless `fields` say otherwise.
+#[cfg(test)]
+pub(super) fn sample(fields: &serde_json::Value) -> Node {
+    let mut node = serde_json::json!({
+        "id": 2, "name": "w", "site": "", "role": "worker", "member": "none", "leader": false,
+        "address": "", "draining": false, "version": "", "state": "up", "lag": 0, "slots": 0,
+        "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "", "barred": [], "links": [],
+        "levels": protocol::format_level::FormatLevels::OWN, "running_jobs": [], "hidden_jobs": 0,
+        "damaged_originals": [], "gpus": [], "missing_elements": [],
+    });
+    let fields = fields.as_object().unwrap().clone();
+    node.as_object_mut().unwrap().extend(fields);
+    serde_json::from_value(node).unwrap()
+}
+
 #[cfg(test)]
 mod tests {
     use protocol::cluster::readiness::ReasonCode;
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
-
-    fn worker(fields: &Value) -> Node {
-        let mut node = json!({
-            "id": 2, "name": "w", "site": "", "role": "worker", "member": "none", "leader": false,
-            "address": "", "draining": false, "version": "", "state": "up", "lag": 0, "slots": 0,
-            "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "", "barred": [],
-            "links": [],
-        });
-        let fields = fields.as_object().unwrap().clone();
-        node.as_object_mut().unwrap().extend(fields);
-        serde_json::from_value(node).unwrap()
-    }
 
     #[test]
     fn a_hold_is_not_shown_as_user_activity() {
         let shown = |online: &str, hold: Option<&str>| {
             let fields = json!({ "state": online, "resting": "in_use", "hold": hold });
-            state(&worker(&fields))
+            state(&sample(&fields))
         };
         assert_eq!(
             shown("up", None),
@@ -668,7 +664,7 @@ mod tests {
 
     #[test]
     fn problems_are_given_in_full() {
-        let node = worker(&json!({
+        let node = sample(&json!({
             "publish_problem": "the origin is not mounted",
             "barred": [{ "work": "pieces", "until": "2027-01-01T00:00:00Z", "why": "Out of memory." }],
             "installed_version": "0.2.0",
@@ -692,7 +688,7 @@ mod tests {
     #[test]
     fn only_a_safe_removal_is_called_drained_or_lets_the_data_folder_go() {
         let check = |removal: Option<NodeRemoval>| {
-            let node = worker(&json!({ "removal": removal }));
+            let node = sample(&json!({ "removal": removal }));
             let (is_done, text) = drain_progress(&node);
             let can_delete = describe_removal(&node).contains("delete its data folder");
             assert_ne!(is_needed(&node), can_delete);
@@ -716,7 +712,7 @@ mod tests {
             warnings: vec!["Replace the token.".to_owned()],
             ..NodeRemoval::default()
         };
-        let node = worker(&json!({ "removal": removal }));
+        let node = sample(&json!({ "removal": removal }));
         let (_, text) = drain_progress(&node);
         assert!(text.ends_with("doesn't need its data. Replace the token."));
         assert!(describe_removal(&node).contains("delete its data folder"));
@@ -753,7 +749,7 @@ mod tests {
 
     #[test]
     fn work_is_named_as_in_the_manual() {
-        let node = worker(&json!({
+        let node = sample(&json!({
             "barred": [{ "work": "sound", "until": "2027-01-01T00:00:00Z", "why": "" }],
         }));
         assert!(state(&node).contains("low priority for audio"));

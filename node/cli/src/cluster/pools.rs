@@ -10,8 +10,8 @@ use reqwest::Method;
 
 use super::nodes;
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]

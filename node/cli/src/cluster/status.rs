@@ -11,9 +11,9 @@ use serde::de::IgnoredAny;
 
 use super::findings::{self, Finding, Severity};
 use super::pools;
-use crate::access::users::print;
 use crate::access::whoami::account;
 use crate::client::Client;
+use crate::output::print;
 use crate::render::estimate;
 use crate::table::{printable, printable_lines};
 use crate::{Error, Kind, Shared, manual, table};
@@ -287,7 +287,6 @@ fn describe_nodes(nodes: &[Node]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use protocol::id::NodeId;
     use serde_json::json;
 
     use super::*;
@@ -299,13 +298,10 @@ mod tests {
                 "decodes": [], "filters": [], "problems": problems,
             })
         });
-        let node = json!({
-            "id": NodeId(1), "name": name, "site": "", "role": "voter", "member": "voter",
-            "leader": false, "address": "", "draining": false, "version": "", "state": state,
-            "lag": 0, "slots": 0, "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "",
-            "barred": [], "links": [], "gpus": gpus.collect::<Vec<_>>(),
-        });
-        serde_json::from_value(node).unwrap()
+        crate::cluster::nodes::sample(&json!({
+            "name": name, "role": "voter", "member": "voter", "state": state,
+            "gpus": gpus.collect::<Vec<_>>(),
+        }))
     }
 
     #[test]

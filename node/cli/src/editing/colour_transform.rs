@@ -8,9 +8,9 @@ use media::colour_transforms::curves;
 use reqwest::Method;
 
 use super::timeline_import::read_file;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::output::print;
 use crate::output::{self, Part};
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, table};

@@ -10,11 +10,11 @@ use reqwest::Method;
 
 use super::timeline_import::read_file;
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::places::Places;
 use crate::missing::{self, Missing};
 use crate::output::Part;
+use crate::output::print;
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, examples, table};
 

@@ -141,7 +141,7 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         let message = format!("preset {start:?} was not found; see `reelmesh proxies presets`");
         return Err(Error::new(Kind::NotFound, message));
     }
-    let codec = args.codec.or(base.map(|base| base.codec));
+    let codec = args.codec.or_else(|| base.map(|base| base.codec));
     let codec = codec.ok_or_else(|| usage("a new preset needs --codec or --from"))?;
     let is_review = codec == EditCodec::H264;
     let mut overlays = base.map(|base| base.overlays.clone()).unwrap_or_default();

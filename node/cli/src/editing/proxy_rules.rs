@@ -8,9 +8,9 @@ use clap::Subcommand;
 use reqwest::Method;
 
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::output::print;
 use crate::render::jobs::{PriorityArg, priority_name};
 use crate::{Error, Kind, Shared, examples, prompt, table};
 
@@ -274,30 +274,19 @@ async fn find(client: &Client, name: &str) -> Result<ProxyRule, Error> {
     })
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<ProxyRule> = client.fetch("/rules", &[]).await?;
-    if shared.json {
-        for rule in &page.items {
-            println!("{}", crate::json!(rule));
-        }
-        return Ok(());
-    }
-    let rows: Vec<[String; 7]> = page
-        .items
-        .iter()
-        .map(|rule| {
-            [
-                rule.name.clone(),
-                which(rule),
-                rule.preset.clone(),
-                rule.videos.to_string(),
-                rule.ready.to_string(),
-                rule.waiting.to_string(),
-                state(rule),
-            ]
-        })
-        .collect();
+    let row = |rule: &ProxyRule| {
+        [
+            rule.name.clone(),
+            which(rule),
+            rule.preset.clone(),
+            rule.videos.to_string(),
+            rule.ready.to_string(),
+            rule.waiting.to_string(),
+            state(rule),
+        ]
+    };
     let head = [
         "NAME",
         "CONDITIONS",
@@ -307,7 +296,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         "QUEUED",
         "STATE",
     ];
-    table::print(head, &rows);
+    table::print_list(shared, &page.items, "No rules.", head, row);
     Ok(())
 }
 

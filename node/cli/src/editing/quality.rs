@@ -94,7 +94,7 @@ mod tests {
             "id": VideoId::LEAST, "video_id": VideoId::LEAST, "name": "", "mode": mode,
             "original_quality": is_original, "preset": preset, "made_by": "", "status": "ready",
             "progress_permille": 0, "in_frame": 0, "out_frame": 1, "duration_frames": 1,
-            "created_at": "2026-01-01T00:00:00Z",
+            "created_at": "2026-01-01T00:00:00Z", "needs_original_permission": false,
         });
         serde_json::from_value(subclip).unwrap()
     }

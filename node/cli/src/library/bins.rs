@@ -14,9 +14,9 @@ use serde_json::json;
 use super::outcomes::Outcomes;
 use super::{ls, tags};
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{self, Accept, Label, Named};
+use crate::output::print;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use api_types::library::field_import::{FieldImport, FieldImportOutcome, FieldImportRow};
 
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::places::Places;
 use crate::editing::timeline_import::read_file;
 use crate::missing::{self, Missing};
+use crate::output::print;
 use crate::progress::{Bars, print_notice};
 use crate::{Error, Shared, table};
 

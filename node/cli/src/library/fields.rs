@@ -5,8 +5,8 @@ use protocol::fields::{Changes, check_name, label};
 use reqwest::Method;
 
 use super::field_import;
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::table::printable_lines;
 use crate::{Error, Kind, Shared, examples};
 

@@ -11,8 +11,8 @@ use serde_json::json;
 
 use super::tags::BATCH_MAX;
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::prompt::require_confirmation;
 use crate::{Error, Kind, Shared, table};
 

@@ -10,8 +10,8 @@ use super::folders;
 use super::outcomes::Outcomes;
 use super::tags::BATCH_MAX;
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::table::printable_lines;
 use crate::{Error, Kind, Shared, table};
 

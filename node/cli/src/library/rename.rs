@@ -3,8 +3,8 @@
 use api_types::library::video::{Video, VideoChange};
 use reqwest::Method;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::table::printable;
 use crate::{Error, Shared};
 

@@ -80,9 +80,6 @@ async fn delete(
     let synced: Option<Page<SyncedAudio>> = client.fetch("/synced-sound", &query).await.ok();
     let query = if permanently { "?permanently=true" } else { "" };
     let kept = client.delete_files(&format!("/videos/{id}{query}")).await?;
-    if permanently {
-        purge(client, id).await?;
-    }
     if shared.json {
         kept_copies::print_json(serde_json::json!({ "deleted": id }), &kept);
         return Ok(None);
@@ -127,18 +124,4 @@ async fn find(client: &Client, name: &str, searches_trash: bool) -> Result<Targe
         }
     }
     client.video_exact(name).await.map(live)
-}
-
-/// Permanently deletes a video that was just moved to the trash.
-async fn purge(client: &Client, id: VideoId) -> Result<(), Error> {
-    match client.delete(&format!("/trash/{id}")).await {
-        // The video is already gone. It goes to the trash first only at format levels 2 and 3.
-        Err(error) if error.kind() == Kind::NotFound => Ok(()),
-        Err(error) if error.kind() == Kind::Refused => {
-            // Restore the video from the trash, so that the failed command changes nothing.
-            client.post(&format!("/videos/{id}/restore")).await?;
-            Err(error)
-        }
-        purged => purged,
-    }
 }

@@ -6,9 +6,9 @@ use clap::Subcommand;
 use protocol::name::folded;
 
 use super::outcomes::Outcomes;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::is_file_name;
+use crate::output::print;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared};
 

@@ -231,7 +231,6 @@ pub(super) async fn remove(
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn comments(
     shared: &Shared,
     client: &Client,
@@ -245,34 +244,31 @@ async fn comments(
         let comment: Comment = client
             .post_json(&format!("/trash/comments/{id}/restore"), &())
             .await?;
-        crate::access::users::print(shared, &comment, || format!("Restored comment {id}."));
+        crate::output::print(shared, &comment, || format!("Restored comment {id}."));
         return Ok(());
     }
     let trash: Page<TrashedComment> = client.fetch("/trash/comments", &[]).await?;
-    if shared.json {
-        trash
-            .items
-            .iter()
-            .for_each(|one| println!("{}", crate::json!(one)));
-    } else if trash.items.is_empty() {
-        println!("There are no comments in the trash.");
-    } else {
-        let row = |one: &TrashedComment| {
-            [
-                one.id.to_string(),
-                one.filename.clone(),
-                one.author.clone(),
-                one.replies.to_string(),
-                one.text
-                    .chars()
-                    .take_while(|letter| !letter.is_control())
-                    .take(60)
-                    .collect(),
-            ]
-        };
-        let rows: Vec<_> = trash.items.iter().map(row).collect();
-        table::print(["ID", "VIDEO", "AUTHOR", "REPLIES", "TEXT"], &rows);
-    }
+    let row = |one: &TrashedComment| {
+        [
+            one.id.to_string(),
+            one.filename.clone(),
+            one.author.clone(),
+            one.replies.to_string(),
+            one.text
+                .chars()
+                .take_while(|letter| !letter.is_control())
+                .take(60)
+                .collect(),
+        ]
+    };
+    let head = ["ID", "VIDEO", "AUTHOR", "REPLIES", "TEXT"];
+    table::print_list(
+        shared,
+        &trash.items,
+        "There are no comments in the trash.",
+        head,
+        row,
+    );
     Ok(())
 }
 

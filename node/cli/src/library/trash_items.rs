@@ -7,8 +7,8 @@ use api_types::editing::subclip::Subclip;
 use api_types::library::trash::TrashedSubclip;
 use protocol::id::SubclipId;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
@@ -39,7 +39,7 @@ pub(super) async fn subclips(
     }
     let trash: Page<TrashedSubclip> = client.fetch("/trash/clips", &[]).await?;
     let empty = "There are no subclips in the trash.";
-    let head = ["NAME", "VIDEO", "DELETED", "BY", "KEPT UNTIL", "ID"];
+    let head = ["NAME", "VIDEO", "DELETED", "DELETED BY", "EXPIRES", "ID"];
     table::print_list(shared, &trash.items, empty, head, |one| {
         [
             one.name.clone(),

@@ -12,9 +12,9 @@ use protocol::webhook::{EventKind, Format};
 use reqwest::Method;
 
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Label, Named, only};
+use crate::output::print;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -347,14 +347,8 @@ async fn set(
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
-    if shared.json {
-        let items = page.items.iter();
-        items.for_each(|one| println!("{}", crate::json!(one)));
-        return Ok(());
-    }
     let row = |one: &Webhook| {
         [
             one.id.to_string(),
@@ -363,21 +357,15 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             state(one),
         ]
     };
-    let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(["ID", "HOST", "QUEUED", "STATE"], &rows);
+    let head = ["ID", "HOST", "QUEUED", "STATE"];
+    table::print_list(shared, &page.items, "No webhooks.", head, row);
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let found = find(client, name).await?;
     let path = format!("/webhooks/{}/deliveries", found.id);
     let page: Page<WebhookDelivery> = client.fetch(&path, &[]).await?;
-    if shared.json {
-        let items = page.items.iter();
-        items.for_each(|one| println!("{}", crate::json!(one)));
-        return Ok(());
-    }
     let row = |one: &WebhookDelivery| {
         let answer = one.status.map(|status| status.to_string());
         [
@@ -392,8 +380,8 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
             one.subject.clone(),
         ]
     };
-    let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(["ID", "TIME", "EVENT", "STATE", "RESPONSE", "NAME"], &rows);
+    let head = ["ID", "TIME", "EVENT", "STATE", "RESPONSE", "NAME"];
+    table::print_list(shared, &page.items, "No deliveries.", head, row);
     Ok(())
 }
 

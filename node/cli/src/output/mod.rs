@@ -77,3 +77,13 @@ fn cannot_write(path: &Path) -> impl Fn(io::Error) -> Error + use<> {
     let path = path.display().to_string();
     move |error| Error::new(Kind::Failed, format!("cannot write {path}: {error}"))
 }
+
+/// Prints a command's result: `value` as JSON, or else `text`.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub fn print(shared: &crate::Shared, value: &impl serde::Serialize, text: impl FnOnce() -> String) {
+    if shared.json {
+        println!("{}", crate::json!(value));
+    } else {
+        println!("{}", text());
+    }
+}

@@ -6,8 +6,8 @@ use protocol::media::audio_roles::{AudioChoice, AudioChoiceStatus, AudioSource};
 use protocol::media::probe::Probe;
 use reqwest::Method;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Shared, examples, table};
 
 #[derive(Debug, clap::Subcommand)]

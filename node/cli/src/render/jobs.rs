@@ -13,6 +13,7 @@ use super::estimate;
 use super::job_filter::JobFilter;
 use super::job_selection::{self, Selection};
 use crate::client::{Client, unknown};
+use crate::output::print;
 use crate::{Error, Kind, Shared, examples, table};
 
 /// The number of jobs that are listed without `--limit`.
@@ -184,7 +185,6 @@ fn parsed(id: &str) -> Result<JobId, Error> {
     })
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn prioritise(
     shared: &Shared,
     client: &Client,
@@ -197,15 +197,13 @@ async fn prioritise(
     let job: Job = client
         .post_json(&format!("/jobs/{id}/priority"), &change)
         .await?;
-    if shared.json {
-        println!("{}", crate::json!(job));
-    } else {
-        println!(
+    print(shared, &job, || {
+        format!(
             "Queued jobs for {} now have {} priority.",
             job.filename,
             priority_name(priority)
-        );
-    }
+        )
+    });
     Ok(())
 }
 

@@ -5,8 +5,8 @@ use api_types::review::review_link::ReviewLink;
 use api_types::upload::link::UploadLink;
 use api_types::webhook::Webhook;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Shared};
 
 /// The links and webhooks that the caller can manage.

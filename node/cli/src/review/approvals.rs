@@ -13,10 +13,11 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::comments::{Author, author_name};
-use crate::access::users::{find_user, print};
+use crate::access::users::find_user;
 use crate::client::Client;
 use crate::client::matching::Accept;
 use crate::editing::stringout::find as find_stringout;
+use crate::output::print;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 

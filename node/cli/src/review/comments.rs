@@ -11,10 +11,10 @@ use protocol::id::CommentId;
 use protocol::marker::Colour;
 use reqwest::Method;
 
-use crate::access::users::print;
 use crate::client::Client;
 use crate::editing::{export, marker_import};
 use crate::library::trash_items::report_deleted;
+use crate::output::print;
 use crate::table::{print_list, printable, printable_lines};
 use crate::{Error, Kind, Shared, position, table};
 

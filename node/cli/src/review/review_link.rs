@@ -15,10 +15,10 @@ use protocol::review_link::Download;
 use protocol::time::Timestamp;
 use reqwest::Method;
 
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::Accept;
 use crate::editing::stringout;
+use crate::output::print;
 use crate::{Error, Kind, Shared, examples, prompt, table};
 
 const NONE_VISIBLE: &str = "There are no review links that you can manage.";

@@ -6,8 +6,8 @@ use clap::Subcommand;
 use protocol::id::VideoId;
 use protocol::review_link::Decision;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::progress::print_notice;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};

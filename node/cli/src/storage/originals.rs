@@ -165,9 +165,11 @@ async fn only_archive(client: &Client) -> Result<String, Error> {
     let names: Vec<String> = page.items.into_iter().map(|it| it.name).collect();
     match names.as_slice() {
         [name] => Ok(name.clone()),
-        [] => Err(Error::new(Kind::NotFound, "there is no archive that you can use").hint(
-            "archiving needs the manager role, an [[archive]] section in cluster.toml and format level 4",
-        )),
+        [] => Err(
+            Error::new(Kind::NotFound, "there is no archive that you can use").hint(
+                "archiving needs the manager role and an [[archive]] section in cluster.toml",
+            ),
+        ),
         _ => {
             let hint = format!("choose one with --to: {}", names.join(", "));
             Err(Error::new(Kind::Usage, "there are several archives").hint(table::printable(&hint)))

@@ -8,9 +8,9 @@ use reqwest::Method;
 
 use super::traffic;
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Accept, Label, Named, resolve};
+use crate::output::print;
 use crate::{Error, Kind, Shared, examples, table};
 
 const POLICIES: &str = "/storage/policies";

@@ -9,9 +9,9 @@ use reqwest::Method;
 
 use super::{notice, of_video};
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::library::outcomes::Outcomes;
+use crate::output::print;
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
 

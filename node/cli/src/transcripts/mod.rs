@@ -19,9 +19,9 @@ use protocol::name::folded;
 use protocol::transcript::TranscriptId;
 use reqwest::Method;
 
-use crate::access::users::print;
 use crate::client::Client;
 use crate::editing::timeline_import::read_file;
+use crate::output::print;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, table};
 

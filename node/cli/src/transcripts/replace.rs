@@ -8,9 +8,9 @@ use api_types::transcript::{TranscriptReplacement, TranscriptText};
 use reqwest::Method;
 
 use super::text::{Selection, timecode};
-use crate::access::users::print;
 use crate::client::Client;
 use crate::editing::timeline_import::read_file;
+use crate::output::print;
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]

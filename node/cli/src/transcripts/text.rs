@@ -10,8 +10,8 @@ use protocol::subclip::Clock;
 use reqwest::Method;
 
 use super::{find, print_warnings};
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::{Error, Kind, Shared, position, table};
 
 #[derive(Debug, clap::Args)]

@@ -14,7 +14,7 @@ use protocol::id::VideoId;
 use protocol::name::{composed, fitted};
 use protocol::safety::{OriginalSafety, SafetyState};
 
-use super::cards::{files, say};
+use super::cards::files;
 use crate::client::Client;
 use crate::library::sequence::frames;
 use crate::missing::Missing;
@@ -129,15 +129,17 @@ pub(super) async fn fetch(
             changed.join(", ")
         ));
     }
-    say(
+    output::print(
         shared,
         &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed, "missing_files": missing.count() }),
-        &format!(
-            "Downloaded {} to {}. Their checksums are in {}.",
-            table::count(listed.len() as u64, "file"),
-            folder.display(),
-            list.display()
-        ),
+        || {
+            format!(
+                "Downloaded {} to {}. Their checksums are in {}.",
+                table::count(listed.len() as u64, "file"),
+                folder.display(),
+                list.display()
+            )
+        },
     );
     Ok(())
 }

@@ -191,13 +191,15 @@ async fn remove(shared: &Shared, client: &Client, card: &CardContents) -> Result
         .await
         .map_err(|error| error.hint("the card was removed"))?;
     let trashed = trash.iter().filter(|one| ids.contains(&one.id)).count() as u64;
-    say(
+    output::print(
         shared,
         &serde_json::json!({ "forgotten": id, "trashed_files": trashed }),
-        &format!(
-            "Removed card {id} and moved {} to the trash. Its videos are still in the library.",
-            table::count(trashed, "file")
-        ),
+        || {
+            format!(
+                "Removed card {id} and moved {} to the trash. Its videos are still in the library.",
+                table::count(trashed, "file")
+            )
+        },
     );
     Ok(())
 }
@@ -338,15 +340,6 @@ pub(super) fn erase_advice(card: &Card) -> String {
     format!("{} {state}. {}", card.name, card.safety_detail)
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(super) fn say(shared: &Shared, line: &serde_json::Value, text: &str) {
-    if shared.json {
-        println!("{line}");
-    } else {
-        println!("{text}");
-    }
-}
-
 /// Whether `path` names a ZIP archive. An existing folder never does, whatever its name.
 fn is_archive(path: &Path) -> bool {
     let ending = path.extension();
@@ -394,14 +387,16 @@ async fn archive(
     let unreadable = listed.unwrap_or(0).saturating_sub(missing.count());
     let reason = "they can't be read; see MISSING FILES.txt in the ZIP file";
     missing.add_several(unreadable, "file", reason);
-    say(
+    output::print(
         shared,
         &serde_json::json!({ "card": card.id, "file": file, "files": count, "missing_files": listed.unwrap_or(0) }),
-        &format!(
-            "Downloaded {}{shots} to {}.",
-            table::count(count, "file"),
-            file.display()
-        ),
+        || {
+            format!(
+                "Downloaded {}{shots} to {}.",
+                table::count(count, "file"),
+                file.display()
+            )
+        },
     );
     Ok(())
 }

@@ -9,9 +9,9 @@ use protocol::time::Timestamp;
 use reqwest::Method;
 
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::{Accept, Label, Named};
+use crate::output::print;
 use crate::{Error, Kind, Shared, examples, table};
 
 const PATH: &str = "/upload-links";

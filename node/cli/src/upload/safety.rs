@@ -362,7 +362,9 @@ mod tests {
         ] {
             let mut card = json!({
                 "id": folder.card, "name": "A001", "created_at": protocol::time::Timestamp::default(),
-                "videos": 1, "other_files": 1, "size_bytes": 2,
+                "videos": 1, "other_files": 1, "size_bytes": 2, "safe_to_erase": false,
+                "is_single_copy": false, "safety_detail": "", "is_camera_card": false,
+                "verifying_files": 0, "mismatched_files": 0,
             });
             card[field] = value;
             let card: Card = serde_json::from_value(card).unwrap();

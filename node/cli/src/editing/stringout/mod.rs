@@ -19,11 +19,11 @@ use reqwest::Method;
 use self::selection::Selection;
 use super::{export, format};
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::matching::Accept;
 use crate::client::{Client, unknown};
 use crate::editing::subclip::print_warnings;
 use crate::output::interruptible;
+use crate::output::print;
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -41,7 +41,7 @@ enum Action {
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
     },
-    /// Show a string-out and the positions of its items. A terminal also shows their words.
+    /// Show a string-out, with the positions and the words of its items.
     #[command(after_help = examples!("stringouts show Selects"))]
     Show {
         /// Name or ID of the string-out.

@@ -3,9 +3,9 @@
 use api_types::Page;
 use api_types::editing::stringout::Stringout;
 
-use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::output::print;
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]

@@ -162,7 +162,8 @@ mod tests {
                 "id": ProjectId::LIBRARY, "name": "Old", "created_at": "2026-01-01T00:00:00Z",
                 "videos": 1, "level": level, "members": [], "viewers_download": false,
                 "editors_download_originals": true, "is_sealed": false, "is_closed": true,
-                "used_bytes": 1, "share": 1,
+                "used_bytes": 1, "share": 1, "editors_share": true, "pools": [],
+                "original_sites": [], "excluded_sites": [], "rendition_sites": [],
             });
             let project = serde_json::from_value(project).unwrap();
             assert_eq!(is_unreadable(&project), is_missing);

@@ -16,8 +16,8 @@ use reqwest::Method;
 use serde_json::json;
 
 use crate::access::projects::find_project;
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::output::{self, Part};
 use crate::table::printable;
 use crate::{Error, Kind, Shared, examples, table};

@@ -12,8 +12,8 @@ use node_base::speech::engine::SUPPORTS_CUDA;
 use reqwest::Method;
 use speech::model::AUTO;
 
-use crate::access::users::print;
 use crate::client::Client;
+use crate::output::print;
 use crate::output::{Part, interruptible};
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, prompt, table, upload};
