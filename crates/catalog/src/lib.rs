@@ -216,7 +216,7 @@ impl Catalog {
         command: Command,
     ) -> Result<Reply, Rejection> {
         let by = context.by.filter(|_| self.level.guards_review_links());
-        let Some(guard) = self.guard_links(by, self.level()) else {
+        let Some(guard) = self.guard_links(by) else {
             return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.
@@ -240,7 +240,7 @@ impl Catalog {
 
     /// Authorises a command, applies it, and writes its entries in the audit log.
     fn execute(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
-        let authorization = self.authorize(context.by, &command, self.level())?;
+        let authorization = self.authorize(context.by, &command)?;
         let raises_revision = command.raises_revision(self.level());
         let reply = self.dispatch(context, command)?;
 

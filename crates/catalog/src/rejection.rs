@@ -94,9 +94,8 @@ pub enum Reason {
     TrashFull = 10,
     #[error("this is not possible because the item in the trash is kept until it expires")]
     NotExpired = 11,
-    #[error(
-        "this is not possible because the video is locked, and the deletion would be permanent below format level 4; upgrade all nodes, then run `reelmesh cluster finalise`"
-    )]
+    /// No longer returned.
+    #[error("this is not possible because the video is locked")]
     LockedWithoutTrash = 12,
     #[error(
         "this is not possible because the project is not empty; delete its string-outs and empty its trash first"

@@ -37,7 +37,7 @@ use crate::upload::offline::{Held, HoldReason};
 
 /// Number of files in one command, which then fits into a transaction with the longest paths.
 pub const IMPORTED_AT_ONCE: usize = 40;
-/// Older nodes propose this many, because their entries are smaller.
+/// The logs of earlier releases have commands with this many.
 const IMPORTED_MAX: usize = 50;
 /// A file that has this many copies in archives gets no more, which bounds its record.
 const COPIES_PER_FILE: usize = 64;

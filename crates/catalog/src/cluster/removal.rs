@@ -122,7 +122,7 @@ impl Catalog {
         if is_elsewhere || holders.iter().any(|holder| remains(*holder)) {
             return;
         }
-        let is_certain = self.level.manages_ca() && holders.contains(&node);
+        let is_certain = holders.contains(&node);
         let mut others = self.permanent_members();
         let has_receiver = others.any(|other| other.role == Role::Voter && remains(other.id));
         removal.is_pending |= is_certain && has_receiver;

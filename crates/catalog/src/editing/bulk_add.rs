@@ -138,7 +138,7 @@ impl Catalog {
         for addition in additions {
             let video = addition.video();
             let (create, drawings) = addition.clone().split();
-            self.authorize(by, &create, FormatLevel::THIRD)?;
+            self.authorize(by, &create)?;
             match self
                 .video_with(addition)
                 .or_else(|| scratch.video_with(addition))

@@ -41,9 +41,6 @@ pub struct Policy {
     pub nodes: BTreeMap<NodeId, String>,
     /// The draining voters and learners at allowed sites.
     pub draining: BTreeMap<NodeId, String>,
-    /// Whether existing copies stay where they are, even if they share a site. They do below format
-    /// level 3, where a surplus copy can't be removed and a site's bandwidth can't be limited.
-    pub keeps_holders: bool,
     /// How full the nodes are that should get fewer copies. It is part of a node's view, so it is
     /// empty in `apply`.
     pub fill_percent: BTreeMap<NodeId, u64>,
@@ -171,9 +168,6 @@ impl Policy {
 
     /// Whether no copy has to be added, moved or removed while all `holders` respond.
     pub fn is_settled(&self, holders: &[NodeId]) -> bool {
-        if self.keeps_holders {
-            return self.missing(holders, &|_| Presence::Ready) == 0;
-        }
         let covered = self.sites_of(holders.iter().copied());
         let possible = self.sites_of(self.nodes.keys().copied());
         let mut sites = self.sites.iter().map(String::as_str);
@@ -210,8 +204,7 @@ impl Policy {
         for (node, site) in candidates {
             let is_first_at_site = covered.insert(site);
             let is_required = is_first_at_site && self.sites.contains(site);
-            let is_kept = self.keeps_holders && holders.contains(node);
-            ranked.push(((!is_kept, !is_required, !is_first_at_site), *node));
+            ranked.push(((!is_required, !is_first_at_site), *node));
         }
         // The sort is stable, which keeps the order within each rank.
         ranked.sort_by_key(|(rank, _)| *rank);
@@ -236,7 +229,6 @@ impl Catalog {
         let mut policy = Policy {
             copies: usize::try_from(copies).unwrap_or(usize::MAX),
             sites: rules.originals.clone(),
-            keeps_holders: !self.level.manages_copies(),
             ..Policy::default()
         };
         for node in self.voters_and_learners() {

@@ -38,8 +38,6 @@ use crate::upload::link::is_link_account;
 /// The catalogue before a command, and which of its links the caller must leave unchanged.
 #[derive(Debug)]
 pub(crate) struct Guarded {
-    /// The format level whose rules apply.
-    level: FormatLevel,
     before: Catalog,
     permissions: Permissions,
     /// The projects that the caller can edit, but in which some links are beyond its permissions.
@@ -104,7 +102,7 @@ struct Outputs {
 impl Catalog {
     /// Prepares to check the active links that `by` could affect but not create. `None` if there
     /// can't be any, which is the usual case.
-    pub(crate) fn guard_links(&self, by: Option<Actor>, level: FormatLevel) -> Option<Guarded> {
+    pub(crate) fn guard_links(&self, by: Option<Actor>) -> Option<Guarded> {
         let permissions = self.permissions(&authorize::account(&by?)?);
         let may = |act, project| self.permits(&permissions, act, project);
         let mut projects: BTreeSet<ProjectId> = self.projects().map(|it| it.id).collect();
@@ -116,7 +114,6 @@ impl Catalog {
         self.review_links().next()?;
 
         Some(Guarded {
-            level,
             before: self.clone(),
             permissions,
             projects,
@@ -142,7 +139,7 @@ impl Catalog {
 
     /// Refuses if a guarded link is still active, and has other contents than before.
     pub(crate) fn check_links(&self, guard: &Guarded) -> Result<(), Rejection> {
-        let before = &guard.before;
+        let (before, level) = (&guard.before, guard.before.level());
         let changed = self
             .links_reached_since(before)
             .into_iter()
@@ -151,9 +148,8 @@ impl Catalog {
                 guard.projects.contains(&old.project) && !before.can_create(&guard.permissions, old)
             })
             .find_map(|old| {
-                self.open_review_link(old.id, self.at).filter(|new| {
-                    self.contents(new, guard.level) != before.contents(old, guard.level)
-                })
+                self.open_review_link(old.id, self.at)
+                    .filter(|new| self.contents(new, level) != before.contents(old, level))
             });
 
         changed.map_or(Ok(()), |link| {

@@ -30,7 +30,7 @@ impl Catalog {
     /// The catalogue would reject the upload.
     pub fn check_upload(&self, caller: Caller, open: &OpenUpload) -> Result<(), Rejection> {
         let command = Command::OpenUpload(open.clone());
-        self.authorize(caller.by(), &command, self.level())?;
+        self.authorize(caller.by(), &command)?;
         limits::check_filename(&open.filename, &self.settings)?;
         self.check_upload_size(open.size_bytes)?;
         self.check_project_quota(caller.project(), open.size_bytes)
@@ -50,7 +50,7 @@ impl Catalog {
     /// The catalogue would reject the change.
     pub fn check_filing(&self, caller: Caller, file: &AddFile) -> Result<(), Rejection> {
         let command = Command::Card(CardCommand::File(file.clone()));
-        self.authorize(caller.by(), &command, self.level())?;
+        self.authorize(caller.by(), &command)?;
         Ok(())
     }
 }

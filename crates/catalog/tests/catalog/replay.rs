@@ -253,24 +253,21 @@ fn level_6_stores_the_released_words_of_a_failure_and_level_7_rewords_them() {
     add(&mut world, 1, "a.mov", 0);
     complete(&mut world, 1);
     let job = world.catalog.jobs().next().expect("a probe").id;
-    let messages = |catalog: &Catalog| {
-        let failures = [
-            catalog.job(job).unwrap().failure.as_ref(),
-            catalog.video(video_id(1)).unwrap().failure.as_deref(),
-        ];
-        failures.map(|failure| failure.unwrap().message.clone())
+    let message = |catalog: &Catalog| {
+        let failure = &catalog.video(video_id(1)).unwrap().failure;
+        failure.as_ref().unwrap().message.clone()
     };
 
     must(&mut world, Command::CancelJob { job });
     assert_eq!(
-        messages(&world.catalog),
-        ["The work was cancelled; retry it to go on."; 2]
+        message(&world.catalog),
+        "The work was cancelled; retry it to go on."
     );
 
     must(&mut world, commands::raise_level(FormatLevel::SIXTH.next()));
     assert_eq!(
-        messages(&world.catalog),
-        ["The job was cancelled. Retry it to continue."; 2]
+        message(&world.catalog),
+        "The job was cancelled. Retry it to continue."
     );
     world.assert_invariants();
 }

@@ -887,10 +887,6 @@ fn a_piece_needs_its_share_of_the_original() {
         other => other,
     });
     world.catalog = Catalog::from_records(records.collect::<Vec<_>>());
-    // At format level 1, nodes fetch the whole file.
-    assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
-    let raise = commands::raise_level(FormatLevel::new(2));
-    world.apply(at_ms(0), raise).reply.unwrap();
     let largest_piece = largest(&world.catalog, Class::Bulk).unwrap();
     assert!(largest_piece < 10, "{largest_piece}");
     assert_eq!(largest(&world.catalog, Class::Audio), Some(100));

@@ -14,6 +14,7 @@ use catalog::command::{
 use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::query::VideoQuery;
 use catalog::playback::{DeliveryCommand, RequestUnit};
+use catalog::rejection::Reason;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -76,7 +77,18 @@ fn answer_of(outcome: &Outcome) -> String {
         Err(Rejection::Answered) => "answered".to_owned(),
         Err(Rejection::KeyReused) => "key reused".to_owned(),
         Err(Rejection::WrongState { state, .. }) => state.clone(),
-        Err(Rejection::Limit { limit, .. }) => format!("limit {limit}"),
+        Err(
+            Rejection::Limit { limit, .. }
+            | Rejection::Coded(
+                Reason::TooLong { limit, .. }
+                | Reason::FileTooLarge { limit, .. }
+                | Reason::OverQuota { limit, .. }
+                | Reason::OutPointAfterEnd { limit, .. },
+            ),
+        ) => format!("limit {limit}"),
+        Err(Rejection::Coded(Reason::Empty(_) | Reason::EmptyRange(_))) => "empty".to_owned(),
+        Err(Rejection::Coded(Reason::NotPrintable(_))) => "not printable".to_owned(),
+        Err(Rejection::Coded(Reason::UnusablePreset { why, .. })) => format!("not usable: {why}"),
         Err(Rejection::Denied(_)) => "denied".to_owned(),
         Err(Rejection::Coded(reason)) => format!("{reason:?}"),
     }
@@ -671,7 +683,7 @@ fn a_video_from_upload_to_ready() {
         7s assign v1/audio a => epoch 1
         8s finish v1/stills 1 a
         8s publish v1/stills 1
-        8s publish v1 => not whole yet
+        8s publish v1 => not complete; it still has unpublished units
         9s finish v1/piece-0000 1 a 1500
         9s finish v1/audio 1 a
         9s publish v1/piece-0000 1
@@ -687,7 +699,7 @@ fn a_video_from_upload_to_ready() {
         is v1/audio waiting
         is retired 0
         11s assign v1/stills a => epoch 2
-        11s publish v1 => not whole yet
+        11s publish v1 => not complete; it still has unpublished units
         ",
     );
 }
@@ -716,8 +728,8 @@ fn repeated_commands_say_so_and_change_nothing() {
         0s open u1 v1 a.mp4 1000 a => opened
         1s complete u1 h1 a => completed
         1s complete u1 h1 a => already
-        1s complete u1 h2 a => complete with other content
-        1s abort u1 => complete
+        1s complete u1 h2 a => already finished with different content
+        1s abort u1 => already finished
         1s open u1 v1 a.mp4 1000 a => exists
         1s open u2 v1 a.mp4 1000 a => exists
         1s assign v1/probe a => epoch 1
@@ -746,15 +758,15 @@ fn an_upload_is_found_by_its_file_and_moves_once() {
         0s announce a
         0s announce b
         0s open-key u1 v1 a.mp4 a k1 => opened
-        0s open-key u2 v2 a.mp4 b k1 => exists
-        1s mirror u1 b => at node 1
-        1s mirror u1 a a => at node 1
+        0s open-key u2 v2 a.mp4 b k1 => AlreadyUploading
+        1s mirror u1 b => being handled by node 1
+        1s mirror u1 a a => being handled by node 1
         1s mirror u1 a b
         1s mirror u1 a b => already
         2s go-on u1 b a => already
         2s go-on u1 a b
         2s go-on u1 a b => already
-        2s go-on u1 a c => at node 2 by now
+        2s go-on u1 a c => now on node 2
         2s gathered u1 b => already
         2s go-on u1 b a b
         2s gathered u1 b => already
@@ -807,7 +819,7 @@ fn a_card_stores_sidecar_files_and_exists_while_it_has_files() {
         0s file empty k1 LAST.TXT
         0s file empty k1 LAST.TXT => already
         0s file v3 k1 a => not found
-        0s file v1 k1 ../a => none of a file on a card
+        0s file v1 k1 ../a => not a valid path to a file on a card
         1s complete u1 h1 a => completed
         1s complete u2 h2 a => completed
         is v1 probing
@@ -1189,7 +1201,7 @@ fn a_subclip_is_marked_moved_and_deleted() {
     check(
         "
         0s open u1 v1 a.mp4 1000 a => opened
-        0s mark c1 v1 a 0-1 smart => not looked into yet
+        0s mark c1 v1 a 0-1 smart => NotAnalysed
         ",
     );
 }
@@ -1226,7 +1238,7 @@ fn a_subclip_becomes_a_file_while_its_video_is_still_rendered() {
         5s finish c1/clip 1 b 19 => 19 frames long instead of 20
         5s finish c1/clip 1 b 20
         is c1 rendering
-        5s publish c1 => not whole yet
+        5s publish c1 => not complete; it still has unpublished units
         5s publish c1/clip 1
         5s publish c1
         5s publish c1 => already
@@ -1347,10 +1359,10 @@ fn a_proxy_keeps_the_preset_that_it_was_asked_for_with() {
         4s proxy p2 v1 own
         4s unpreset own
         4s unpreset own => not found
-        4s unpreset prores-lt => built in
-        4s preset prores-lt 270 => built in
-        4s preset Own 270 => not usable: its name is not 1 to 40 of a-z, 0-9 and -
-        4s preset own 5000 => not usable: 5000 lines are not between 64 and 4320
+        4s unpreset prores-lt => built in and can't be changed or deleted
+        4s preset prores-lt 270 => built in and can't be changed or deleted
+        4s preset Own 270 => not usable: its name must have 1 to 40 characters, using only a-z, 0-9 and hyphens
+        4s preset own 5000 => not usable: its height must be between 64 and 4320 pixels, not 5000
         4s proxy p3 v1 own => not found
         ",
     );
@@ -1390,9 +1402,9 @@ fn viewers_can_only_request_pending_pieces() {
     world.apply(at_ms(3000), probed);
     for line in [
         "4s want v1/piece-0001 => done",
-        "4s want v1/audio => nothing that a viewer could wait for",
-        "4s want v1/stills => nothing that a viewer could wait for",
-        "4s want v1/piece-0999 => nothing that a viewer could wait for",
+        "4s want v1/audio => not a piece that is waiting to be rendered",
+        "4s want v1/stills => not a piece that is waiting to be rendered",
+        "4s want v1/piece-0999 => not a piece that is waiting to be rendered",
         "5s want v1/piece-0002 => done",
         "6s want v1/piece-0002 => done",
         "7s want v1/piece-0003 => done",

@@ -391,9 +391,9 @@ fn schedule(world: &mut World, state: Option<GpuState>) -> Vec<Job> {
 }
 
 #[test]
-fn only_an_available_gpu_at_format_level_3_adds_slots() {
-    let processors = |level, state| {
-        let mut processors: Vec<_> = schedule(&mut cluster(level), state)
+fn only_an_available_gpu_adds_slots() {
+    let processors = |state| {
+        let mut processors: Vec<_> = schedule(&mut cluster(3), state)
             .iter()
             .map(Job::processor)
             .collect();
@@ -401,10 +401,9 @@ fn only_an_available_gpu_at_format_level_3_adds_slots() {
         processors
     };
     let available = Some(GpuState::Available);
-    assert_eq!(processors(3, available), [Some(Cpu), Some(Gpu)]);
-    assert_eq!(processors(3, Some(GpuState::Busy)), [Some(Cpu)]);
-    assert_eq!(processors(3, None), [None], "the node reports no GPUs");
-    assert_eq!(processors(2, available), [None]);
+    assert_eq!(processors(available), [Some(Cpu), Some(Gpu)]);
+    assert_eq!(processors(Some(GpuState::Busy)), [Some(Cpu)]);
+    assert_eq!(processors(None), [None], "the node reports no GPUs");
 }
 
 #[test]

@@ -531,7 +531,10 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     assert_eq!(world.catalog.copies_in(project(2)), 2);
     let moved = |from, to| Command::Users(commands::move_video(video_id(from), project(to)));
     let full = world.apply(None, moved(2, 1));
-    assert!(matches!(full, Err(Rejection::Limit { .. })), "{full:?}");
+    assert!(
+        full.as_ref().is_err_and(Rejection::is_over_quota),
+        "{full:?}"
+    );
     assert_eq!(world.apply(None, moved(1, 1)), Ok(Reply::Already));
     // Videos in the trash don't count towards the quota.
     let put = TrashCommand::Put { video: video_id(1) };

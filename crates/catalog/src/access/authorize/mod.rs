@@ -33,7 +33,6 @@ use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::editing::pull::PullCommand;
 use crate::expectation::Expectation;
-use crate::legacy::rules::LevelRules;
 use crate::library::annotation::Annotate;
 use crate::library::fields::ChangeFields;
 use crate::library::trash::TrashCommand;
@@ -48,7 +47,6 @@ use crate::review::inbox::Reader;
 use crate::review::review_link::ReviewLinkCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
-use protocol::format_level::FormatLevel;
 
 /// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]
@@ -157,19 +155,18 @@ impl Authorization {
 }
 
 impl Catalog {
-    /// Checks that `by` has permission for a command under the rules of format level `rules`.
+    /// Checks that `by` has permission for a command.
     /// Returns the command's audit log entry; commands that a node issues itself have none.
     pub(crate) fn authorize(
         &self,
         by: Option<Actor>,
         command: &Command,
-        rules: FormatLevel,
     ) -> Result<Option<Authorization>, Rejection> {
         let authorization = by.map(|by| self.authorization(&by, command));
         if let Some((by, authorization)) = by.zip(authorization.as_ref()) {
-            self.check_permissions(&by, authorization, rules)?;
+            self.check_permissions(&by, authorization)?;
         }
-        if LevelRules(rules).has_safeguards() {
+        if self.level.has_safeguards() {
             self.check_safeguards(by, command)?;
             self.check_link_command(by, command)?;
         }
@@ -193,7 +190,6 @@ impl Catalog {
         &self,
         by: &Actor,
         authorization: &Authorization,
-        rules: FormatLevel,
     ) -> Result<(), Rejection> {
         let account = match by.who {
             Principal::Account(account) => account,
@@ -211,7 +207,7 @@ impl Catalog {
         }
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
-            Requirement::Node => !LevelRules(rules).has_safeguards(),
+            Requirement::Node => !self.level.has_safeguards(),
             Requirement::Own(user) => permissions.is_admin || permissions.user == Some(*user),
             Requirement::In(act, projects) => projects
                 .iter()
@@ -230,7 +226,7 @@ impl Catalog {
                 // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&permissions, *project)
-                    || (!LevelRules(rules).has_safeguards() && is_closed && permissions.is_admin)
+                    || (!self.level.has_safeguards() && is_closed && permissions.is_admin)
             }
             Requirement::Held(project) => self.manages_held(&permissions, *project),
             Requirement::AnyEditor => self.edits_any_project(&permissions),

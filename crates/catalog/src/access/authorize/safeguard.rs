@@ -176,7 +176,7 @@ impl Catalog {
             && replaced.is_some()
             && (card::is_video(path) || card::is_raw(path))
         {
-            return Err(Reason::EmptyReplacement(path.to_string()).into());
+            return Err(Reason::EmptyReplacement(path.clone()).into());
         }
         Ok(())
     }

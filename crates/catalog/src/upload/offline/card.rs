@@ -1,6 +1,5 @@
 //! Pure: adds a pending file to its card, which may have changed at another site.
 
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, CardLocation};
@@ -107,7 +106,7 @@ impl Catalog {
             }
             let add = CardCommand::File(AddFile { video, location });
             let command = Command::Card(add.clone());
-            let Ok(authorization) = self.authorize(by, &command, FormatLevel::THIRD) else {
+            let Ok(authorization) = self.authorize(by, &command) else {
                 continue;
             };
             let Ok(reply) = self.change_cards(context, add) else {

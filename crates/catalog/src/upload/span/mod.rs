@@ -161,7 +161,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut file = self.video_or_refuse(command.file)?;
         limits::at_most(
-            "the number of linked clips",
+            "the number of linked files",
             count(command.metadata.links.len()),
             count(span::LINKS_MAX),
         )?;

@@ -441,7 +441,7 @@ fn only_a_newer_index_moves_a_file_between_restricted_projects() {
 
 #[test]
 fn an_index_from_before_a_restriction_was_removed_does_not_restore_it() {
-    for level in [FormatLevel::FOURTH, FormatLevel::NEWEST] {
+    for level in [FormatLevel::PREVIOUS, FormatLevel::NEWEST] {
         let mut world = cluster_at(level);
         add_user(&mut world);
         apply(
@@ -464,8 +464,7 @@ fn an_index_from_before_a_restriction_was_removed_does_not_restore_it() {
 
         let all = &world.catalog;
         let folder = all.folder_to_import(None, &request).unwrap();
-        let lacks_time = level == FormatLevel::FOURTH;
-        for (time, expected) in [(2000, false), (2500, lacks_time), (4000, true)] {
+        for (time, expected) in [(2000, false), (2500, false), (4000, true)] {
             request.recorded_at = at_ms(time);
             let is_missed = all.has_missed_restriction(&request, folder, &request.files[0]);
             assert_eq!(is_missed, expected, "{time}");

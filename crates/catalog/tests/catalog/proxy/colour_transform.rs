@@ -3,6 +3,7 @@
 use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::editing::grade::SetGrade;
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::rejection::Reason;
 use catalog::{Command, Rejection, Reply};
 use protocol::format_level::FormatLevel;
 use protocol::grade::Cdl;
@@ -117,7 +118,7 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     );
     assert!(unknown.is_err());
     let of_hdr = library.set(TransformScope::Video(video_id(4)), Some(curve("logc3")));
-    assert!(matches!(of_hdr, Err(Rejection::WrongState { .. })));
+    assert!(matches!(of_hdr, Err(Rejection::Coded(Reason::LutOnHdr(_)))));
 }
 
 #[test]

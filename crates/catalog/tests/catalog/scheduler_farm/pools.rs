@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::{Node, Role};
 use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::{FinishJob, PublishUnit};
@@ -496,13 +495,6 @@ fn playlists_are_written_by_the_leader_unless_only_another_node_can() {
         announce(&mut world, voter(id, 1));
     }
     let broken = with_problem(reports(&world), 2);
-    let below_level_3 = playlist_writer(&world.catalog, &broken, Some(NodeId(2)), at_ms(0));
-    assert_eq!(below_level_3, Some(NodeId(2)));
-    for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1), NodeId(2)].into();
-        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
-        apply(&mut world, raise);
-    }
     let writer =
         |reports: &Reports| playlist_writer(&world.catalog, reports, Some(NodeId(2)), at_ms(0));
     assert_eq!(writer(&reports(&world)), Some(NodeId(2)));
