@@ -689,7 +689,7 @@ mod tests {
         let pool = serde_json::json!({
             "name": "night", "site": "", "created_at": Timestamp::default(), "workers": 2,
             "workers_paused": 0, "workers_wanted": 7, "jobs_queued": 9, "slots": 4,
-            "slots_busy": 4, "cpu_cores": 8, "gpus": 0, "tokens": [],
+            "slots_busy": 4, "cpu_cores": 8, "gpus": 0, "tokens": [], "speech_demand": false,
         });
         let pool: Pool = serde_json::from_value(pool).unwrap();
         let recorder = PrometheusBuilder::new().build_recorder();

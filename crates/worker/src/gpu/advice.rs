@@ -77,7 +77,7 @@ pub(super) fn no_encoder(device: &Device) -> String {
         Api::Nvidia => {
             "Install libnvidia-encode1; a container needs the `video` driver capability. The encoder is also missing while other programs hold all NVENC sessions."
         }
-        _ => va_driver(device),
+        Api::Va => va_driver(device),
     };
     format!("The driver offers no H.264 encoder, so videos are encoded in software. {advice}")
 }
@@ -85,7 +85,7 @@ pub(super) fn no_encoder(device: &Device) -> String {
 pub(super) fn no_decoder(device: &Device) -> String {
     let advice = match device.api {
         Api::Nvidia => "Install libnvcuvid1; a container needs the `video` driver capability.",
-        _ => va_driver(device),
+        Api::Va => va_driver(device),
     };
     format!("The driver offers no decoder, so videos are decoded in software. {advice}")
 }

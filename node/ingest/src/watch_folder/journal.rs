@@ -50,7 +50,7 @@ impl Journal {
     ///
     /// # Errors
     /// The journal exists but cannot be read: stopping is better than importing files again.
-    pub fn open(old: PathBuf) -> io::Result<Self> {
+    pub fn open(old: &Path) -> io::Result<Self> {
         let path = old.with_extension("jsonl");
         let mut known = ImportedFiles::default();
         let text = read(&path)?;
@@ -64,7 +64,7 @@ impl Journal {
         }
         // A binary of format level 1 may have run since the journal was written.
         let mut is_changed = false;
-        for change in legacy::decode_list(&read(&old)?)? {
+        for change in legacy::decode_list(&read(old)?)? {
             if known.get(&change.path).is_none() {
                 is_changed = true;
                 known.apply(change);
@@ -82,7 +82,7 @@ impl Journal {
         durable::sync_parent(&path)?;
         // The journal now has the list's entries.
         if old.exists() {
-            fs::remove_file(&old)?;
+            fs::remove_file(old)?;
         }
         Ok(Self { log, known })
     }
@@ -190,7 +190,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let odd = PathBuf::from(OsString::from_vec(b"caf\xe9.mov".to_vec()));
-        let mut journal = Journal::open(path.clone()).unwrap();
+        let mut journal = Journal::open(&path).unwrap();
         for (path, size) in [(odd.as_path(), 1), (Path::new("a"), 2), (Path::new("a"), 3)] {
             journal.record(change(path, Some(file(size)))).unwrap();
         }
@@ -203,10 +203,10 @@ mod tests {
         torn.extend_from_slice(b"{\"path\":\"c");
         fs::write(&log, torn).unwrap();
         for _ in 0..2 {
-            assert_eq!(said(&Journal::open(path.clone()).unwrap()), expected);
+            assert_eq!(said(&Journal::open(&path).unwrap()), expected);
         }
         fs::write(&log, "damaged\n").unwrap();
-        assert!(Journal::open(path).is_err());
+        assert!(Journal::open(&path).is_err());
     }
 
     #[test]
@@ -224,7 +224,7 @@ mod tests {
         };
 
         for _ in 0..2 {
-            let journal = Journal::open(path.clone()).unwrap();
+            let journal = Journal::open(&path).unwrap();
             assert!(journal.known().has(Path::new("a"), &stamp));
             assert!(!path.exists());
         }

@@ -201,7 +201,7 @@ impl Service {
         let backlog = self.options.filter.backlog.clone();
         let open = move || {
             backlog.open(Journal::exists(&journal), now())?;
-            Journal::open(journal)
+            Journal::open(&journal)
         };
         let mut journal = match blocking(open).await {
             Ok(journal) => journal,

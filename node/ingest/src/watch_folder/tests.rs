@@ -76,7 +76,7 @@ impl World {
             journal: data.join("journal"),
         };
         change(&mut options);
-        let journal = Journal::open(options.journal.clone()).unwrap();
+        let journal = Journal::open(&options.journal).unwrap();
         let (service, status) = Service::new(options, handle);
         Node {
             service,

@@ -2,7 +2,6 @@
 //! index transcripts.
 
 use std::fs::File;
-use std::time::SystemTime;
 
 use anyhow::Context as _;
 use node_base::runtime::{Reading, blocking, now};
@@ -13,7 +12,6 @@ use protocol::cluster::node_status::Capacity;
 
 use super::core::Core;
 use crate::app::archives;
-use crate::app::identity;
 use crate::app::services::Services;
 
 /// Applies the node's capacity to its store, and returns it for the status reports.
@@ -61,16 +59,6 @@ pub(crate) fn start(
     services.add_on_replica("register originals", |stop| {
         blob::register::run(catalog.clone(), blobs.clone(), statuses.watch(), stop)
     });
-    // Tell the garbage collector how to recognise originals that were on this disk before the node
-    // was created, and where to move them.
-    let unknown = deletion_guard::UnknownOriginals {
-        folder: core.data_dir.join("found"),
-        before: if core.node.has_catalogue() {
-            identity::began_at(&core.data_dir)?
-        } else {
-            SystemTime::UNIX_EPOCH
-        },
-    };
     let verifier = node_cluster::rpc::Client {
         catalog: catalog.clone(),
         cluster: core.identity.cluster(),
@@ -79,7 +67,7 @@ pub(crate) fn start(
     let sweep = deletion_guard::sweep::Options {
         catalog: catalog.clone(),
         blobs: blobs.clone(),
-        unknown_originals: unknown,
+        found_folder: core.data_dir.join("found"),
         statuses: statuses.watch(),
         verifier: verifier.clone(),
     };

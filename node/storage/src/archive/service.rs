@@ -160,7 +160,7 @@ impl Options {
 
     /// Whether to read the markers of an archive again. A bucket waits until something has changed.
     fn needs_check(&self, target: &Target, checked_at: Instant) -> bool {
-        let address = self.details(target).address;
+        let address = Some(target.address());
         let is_registered = self.catalog().read(|catalog| {
             catalog
                 .archive(&target.section.name)
@@ -199,7 +199,7 @@ impl Options {
             return Ok(false);
         }
 
-        let details = self.details(target);
+        let details = details(target);
         let (known, listed_id) = self.catalog().read(|catalog| {
             let archive = catalog.archive(&section.name);
             let fixed = archive.filter(|_| !catalog.can_replace_archive(&section.name, me));
@@ -264,21 +264,6 @@ impl Options {
         }
         state.is_removed = is_removed;
         is_removed
-    }
-
-    /// The archive's settings for the catalogue, without its ID.
-    fn details(&self, target: &Target) -> Details {
-        let section = &target.section;
-        Details {
-            site: section.site.clone(),
-            is_cold: section.is_cold(),
-            is_retained: section.retain,
-            auto_restore_bytes: section.auto_restore.as_bytes(),
-            address: Some(target.address()),
-            is_bucket: !target.store.is_folder(),
-            check_every: section.check_interval().map(Into::into),
-            ..Details::default()
-        }
     }
 
     /// Watches the archive for signs of another copy of this cluster, or of a return to an earlier
@@ -558,5 +543,20 @@ impl Cluster for Options {
 
     fn now(&self) -> Timestamp {
         now()
+    }
+}
+
+/// The archive's settings for the catalogue, without its ID.
+fn details(target: &Target) -> Details {
+    let section = &target.section;
+    Details {
+        site: section.site.clone(),
+        is_cold: section.is_cold(),
+        is_retained: section.retain,
+        auto_restore_bytes: section.auto_restore.as_bytes(),
+        address: Some(target.address()),
+        is_bucket: !target.store.is_folder(),
+        check_every: section.check_interval().map(Into::into),
+        ..Details::default()
     }
 }

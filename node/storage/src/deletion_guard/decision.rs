@@ -25,8 +25,6 @@ pub(crate) struct FileSignals {
     /// Whether the store's folder is known to be used by this node alone, and for nothing else.
     pub(crate) is_in_own_folder: bool,
     pub(crate) is_frame_list: bool,
-    /// Whether the file may have belonged to an earlier cluster, such as the one before a restore.
-    pub(crate) may_be_foreign: bool,
     pub(crate) age: Age,
     pub(crate) history: History,
 }
@@ -164,10 +162,8 @@ impl Signals {
             (_, LocalStatus::Unknown) if matches!(file.history, History::NeverUsed) => {
                 Verdict::Remove(RemoveReason::Unused)
             }
-            (_, LocalStatus::Unreferenced) if !file.may_be_foreign => {
-                Verdict::Remove(RemoveReason::Unused)
-            }
-            (_, LocalStatus::Unknown | LocalStatus::Unreferenced) => Verdict::SetAside,
+            (_, LocalStatus::Unreferenced) => Verdict::Remove(RemoveReason::Unused),
+            (_, LocalStatus::Unknown) => Verdict::SetAside,
         }
     }
 
@@ -209,13 +205,12 @@ mod tests {
 
     fn every_file() -> Vec<Option<FileSignals>> {
         let mut all = vec![None];
-        for flags in 0..8 {
+        for flags in 0..4 {
             for age in [Age::JustAdded, Age::Recent, Age::Old] {
                 for history in [History::NeverUsed, History::Labelled, History::Unknown] {
                     all.push(Some(FileSignals {
                         is_in_own_folder: flags & 1 != 0,
                         is_frame_list: flags & 2 != 0,
-                        may_be_foreign: flags & 4 != 0,
                         age,
                         history,
                     }));
@@ -292,8 +287,7 @@ mod tests {
                     file.is_frame_list || (file.history, file.age) == (History::NeverUsed, Age::Old)
                 }
                 LocalStatus::Unreferenced => {
-                    signals.occasion == Occasion::Eviction
-                        || (file.age == Age::Old && (file.is_frame_list || !file.may_be_foreign))
+                    signals.occasion == Occasion::Eviction || file.age == Age::Old
                 }
             };
             assert!(has_evidence, "{signals:?}");
@@ -319,6 +313,6 @@ mod tests {
                 );
             }
         }
-        assert_eq!(checked, 4 * 2 * 3 * 12);
+        assert_eq!(checked, 4 * 2 * 3 * 6);
     }
 }

@@ -373,24 +373,22 @@ mod tests {
     use std::time::{Duration, SystemTime};
 
     use super::*;
-    use crate::deletion_guard::{LocalStatus, UnknownOriginals, sweep_store};
+    use crate::deletion_guard::{LocalStatus, sweep_store};
 
     /// Sweeps a store whose files the catalogue doesn't know.
     fn set_all_aside(store: &Store, folder: &Path) {
         let later = SystemTime::now() + Duration::from_hours(1);
-        let unknown = UnknownOriginals {
-            folder: folder.to_owned(),
-            before: later,
-        };
-        let status = |_: &BlobHash| LocalStatus::Unreferenced;
-        sweep_store(store, later, Duration::ZERO, &unknown, status).unwrap();
+        let status = |_: &BlobHash| LocalStatus::Unknown;
+        sweep_store(store, later, Duration::ZERO, folder, status).unwrap();
     }
 
     fn store_with_file(dir: &Path) -> (Store, BlobHash) {
         let store = Store::open(dir.join("blobs")).unwrap();
         let hash = BlobHash::of(b"footage");
         drop(store.add_all(&[(hash, b"footage".as_slice())]).unwrap());
-        (store, hash)
+
+        // A file that this process has added would count as a refused upload.
+        (Store::open(store.root()).unwrap(), hash)
     }
 
     #[test]

@@ -30,14 +30,6 @@ impl Permit<'_> {
     }
 }
 
-/// Where the originals go that the catalogue doesn't know, because it may be an old copy.
-#[derive(Debug, Clone)]
-pub struct UnknownOriginals {
-    pub folder: PathBuf,
-    /// When the machine joined the cluster. Older files are set aside on every node.
-    pub before: SystemTime,
-}
-
 /// The signals that come from an up-to-date catalogue and from the pending items.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Record {
@@ -54,7 +46,8 @@ pub(crate) struct Collector<'a> {
     pub(crate) now: SystemTime,
     /// The minimum age of the files that a sweep removes.
     pub(crate) grace: Duration,
-    pub(crate) unknown_originals: UnknownOriginals,
+    /// Where the originals go that the catalogue doesn't know, because it may be an old copy.
+    pub(crate) found_folder: PathBuf,
 }
 
 /// The result of a pass.
@@ -83,10 +76,7 @@ impl<'a> Collector<'a> {
             occasion,
             now: SystemTime::now(),
             grace: Duration::ZERO,
-            unknown_originals: UnknownOriginals {
-                folder: store.root().with_file_name("found"),
-                before: SystemTime::UNIX_EPOCH,
-            },
+            found_folder: store.root().with_file_name("found"),
         }
     }
 
@@ -139,8 +129,7 @@ impl<'a> Collector<'a> {
         match signals.verdict() {
             Verdict::Keep(_) | Verdict::VerifyFirst => {}
             Verdict::SetAside => {
-                let folder = &self.unknown_originals.folder;
-                let path = found::set_aside(store, &permit(), folder)?;
+                let path = found::set_aside(store, &permit(), &self.found_folder)?;
                 warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; see `reelmesh found`");
             }
             Verdict::Remove(reason) => {
@@ -160,14 +149,14 @@ impl<'a> Collector<'a> {
             found => found.map_err(Error::io("cannot inspect", &path))?,
         };
 
-        let entered_at = store.entered_at(hash);
-        let is_older = |time: SystemTime, by: Duration| {
-            let age = entered_at.and_then(|at| time.duration_since(at).ok());
-            age.is_some_and(|age| age > by)
+        let is_old = || {
+            let entered_at = store.entered_at(hash);
+            let age = entered_at.and_then(|at| self.now.duration_since(at).ok());
+            age.is_some_and(|age| age > self.grace)
         };
         let age = if store.was_added_within(hash, self.grace) {
             Age::JustAdded
-        } else if is_older(self.now, self.grace) {
+        } else if is_old() {
             Age::Old
         } else {
             Age::Recent
@@ -184,8 +173,6 @@ impl<'a> Collector<'a> {
         Ok(Some(FileSignals {
             is_in_own_folder: store.is_own_folder(),
             is_frame_list: store.open_blob(hash).is_ok_and(|file| is_frame_list(&file)),
-            may_be_foreign: is_older(self.unknown_originals.before, Duration::ZERO)
-                || store.is_from_other_cluster(hash),
             age,
             history,
         }))
@@ -211,7 +198,7 @@ pub(crate) fn sweep(
     store: &Store,
     now: SystemTime,
     grace: Duration,
-    unknown_originals: &UnknownOriginals,
+    found_folder: &std::path::Path,
     mut status_of: impl FnMut(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
     let collector = Collector {
@@ -219,7 +206,7 @@ pub(crate) fn sweep(
         occasion: Occasion::Sweep,
         now,
         grace,
-        unknown_originals: unknown_originals.clone(),
+        found_folder: found_folder.to_owned(),
     };
     let collected = collector.collect(store.list()?, |hash| Record {
         status: status_of(hash),
@@ -233,13 +220,13 @@ pub(crate) fn sweep(
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use super::*;
 
-    fn no_unknown_originals() -> UnknownOriginals {
-        UnknownOriginals {
-            folder: PathBuf::from("/nonexistent"),
-            before: SystemTime::UNIX_EPOCH,
-        }
+    /// A folder for tests in which nothing must be set aside.
+    fn nowhere() -> &'static Path {
+        Path::new("/nonexistent")
     }
 
     #[test]
@@ -254,22 +241,21 @@ mod tests {
             hash
         };
         let (held_elsewhere, unknown) = (adopt(b"held elsewhere"), adopt(b"unknown"));
+        // The process that added them has ended.
+        let store = Store::open(dir.path().join("blobs")).unwrap();
         let later = SystemTime::now() + Duration::from_hours(1);
-        let unknown_originals = UnknownOriginals {
-            folder: dir.path().join("found"),
-            before: later,
-        };
+        let found = dir.path().join("found");
         let fate = |hash: &BlobHash| {
             if *hash == unknown {
-                LocalStatus::Unreferenced
+                LocalStatus::Unknown
             } else {
                 LocalStatus::Surplus
             }
         };
-        let gone = sweep(&store, later, Duration::ZERO, &unknown_originals, fate).unwrap();
+        let gone = sweep(&store, later, Duration::ZERO, &found, fate).unwrap();
         assert_eq!(gone, vec![held_elsewhere]);
         assert!(store.list().unwrap().is_empty());
-        let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
+        let kept = std::fs::read(found.join(unknown.to_string())).unwrap();
         assert_eq!(kept, b"unknown");
     }
 
@@ -283,10 +269,7 @@ mod tests {
         };
         start_and_add(b"newer than the catalogue");
         let store = start_and_add(b"refused");
-        let unknown = UnknownOriginals {
-            folder: dir.path().join("found"),
-            ..no_unknown_originals()
-        };
+        let unknown = dir.path().join("found");
 
         let later = SystemTime::now() + Duration::from_hours(1);
         let gone = sweep(&store, later, Duration::ZERO, &unknown, |_| {
@@ -294,9 +277,7 @@ mod tests {
         });
 
         assert_eq!(gone.unwrap(), [BlobHash::of(b"refused")]);
-        let found = unknown
-            .folder
-            .join(BlobHash::of(b"newer than the catalogue").to_string());
+        let found = unknown.join(BlobHash::of(b"newer than the catalogue").to_string());
         assert_eq!(std::fs::read(found).unwrap(), b"newer than the catalogue");
     }
 
@@ -310,10 +291,7 @@ mod tests {
         std::fs::write(&from, list.to_bytes()).unwrap();
         drop(store.adopt(&from, &hash).unwrap());
         let later = SystemTime::now() + Duration::from_hours(1);
-        let unknown = UnknownOriginals {
-            folder: dir.path().join("found"),
-            before: later,
-        };
+        let unknown = dir.path().join("found");
         let run = || {
             assert_eq!(store.frame_lists().recent(), [hash]);
             sweep(&store, later, Duration::ZERO, &unknown, |_| {
@@ -325,7 +303,7 @@ mod tests {
         assert!(run().is_empty());
         drop(held);
         assert_eq!(run(), [hash]);
-        assert!(!store.stores(&hash) && !unknown.folder.exists());
+        assert!(!store.stores(&hash) && !unknown.exists());
     }
 
     #[test]
@@ -356,23 +334,17 @@ mod tests {
         std::fs::write(&from, b"same").unwrap();
         let later = SystemTime::now() + Duration::from_hours(1);
         std::thread::scope(|scope| {
-            sweep(
-                &store,
-                later,
-                Duration::ZERO,
-                &no_unknown_originals(),
-                |_| {
-                    // The blob is unreferenced here; a second upload of it arrives now.
-                    let (done, adopted) = std::sync::mpsc::channel();
-                    let (store, from) = (&store, &from);
-                    scope.spawn(move || {
-                        drop(store.adopt(from, &hash).unwrap());
-                        let _sent = done.send(());
-                    });
-                    let _waited = adopted.recv_timeout(Duration::from_millis(200));
-                    LocalStatus::Unknown
-                },
-            )
+            sweep(&store, later, Duration::ZERO, nowhere(), |_| {
+                // The blob is unreferenced here; a second upload of it arrives now.
+                let (done, adopted) = std::sync::mpsc::channel();
+                let (store, from) = (&store, &from);
+                scope.spawn(move || {
+                    drop(store.adopt(from, &hash).unwrap());
+                    let _sent = done.send(());
+                });
+                let _waited = adopted.recv_timeout(Duration::from_millis(200));
+                LocalStatus::Unknown
+            })
             .unwrap();
         });
         assert!(store.contains(&hash));
@@ -385,8 +357,8 @@ mod tests {
         let (hash, grace) = (BlobHash::of(b"upload"), Duration::from_mins(10));
         // The node's clock is a day ahead of the file system's.
         let now = SystemTime::now() + Duration::from_hours(24);
-        let unknown = no_unknown_originals();
-        let run = || sweep(&store, now, grace, &unknown, |_| LocalStatus::Unknown).unwrap();
+        let unknown = nowhere();
+        let run = || sweep(&store, now, grace, unknown, |_| LocalStatus::Unknown).unwrap();
         let add = || drop(store.add_all(&[(hash, b"upload")]).unwrap());
         let renew = || drop(store.renew(&hash).unwrap());
 
@@ -409,8 +381,8 @@ mod tests {
         let first = store.add_all(&[(hash, b"slow")]).unwrap();
         let second = store.renew(&hash).unwrap();
         let later = SystemTime::now() + Duration::from_hours(1);
-        let (grace, unknown) = (Duration::ZERO, no_unknown_originals());
-        let run = || sweep(&store, later, grace, &unknown, |_| LocalStatus::Surplus).unwrap();
+        let (grace, unknown) = (Duration::ZERO, nowhere());
+        let run = || sweep(&store, later, grace, unknown, |_| LocalStatus::Surplus).unwrap();
 
         assert_eq!(run(), []);
         drop(first);
@@ -426,7 +398,7 @@ mod tests {
         let hash = BlobHash::of(b"old");
         drop(store.add_all(&[(hash, b"old")]).unwrap());
         let later = SystemTime::now() + Duration::from_hours(1);
-        let unknown = no_unknown_originals();
+        let unknown = nowhere();
 
         std::thread::scope(|scope| {
             let (done, renewed) = std::sync::mpsc::channel();
@@ -437,7 +409,7 @@ mod tests {
                 LocalStatus::Unknown
             };
 
-            let gone = sweep(&store, later, Duration::ZERO, &unknown, fate).unwrap();
+            let gone = sweep(&store, later, Duration::ZERO, unknown, fate).unwrap();
             assert_eq!(gone, [hash]);
             assert_eq!(renewed.recv(), Ok(false));
         });
@@ -455,13 +427,9 @@ mod tests {
         std::fs::create_dir(store.path(&first).with_extension("json")).unwrap();
 
         let later = SystemTime::now() + Duration::from_hours(1);
-        let swept = sweep(
-            &store,
-            later,
-            Duration::ZERO,
-            &no_unknown_originals(),
-            |_| LocalStatus::Deleted,
-        );
+        let swept = sweep(&store, later, Duration::ZERO, nowhere(), |_| {
+            LocalStatus::Deleted
+        });
 
         assert!(swept.unwrap_err().to_string().contains(&first.to_string()));
         assert_eq!(store.list().unwrap(), [first]);
@@ -488,11 +456,11 @@ mod tests {
                 LocalStatus::Unknown
             }
         };
-        let gone = sweep(&store, now, grace, &no_unknown_originals(), fate).unwrap();
+        let gone = sweep(&store, now, grace, nowhere(), fate).unwrap();
         assert!(gone.is_empty(), "too young");
         tokio::time::advance(2 * grace).await;
         let later = now + 2 * grace;
-        let gone = sweep(&store, later, grace, &no_unknown_originals(), fate).unwrap();
+        let gone = sweep(&store, later, grace, nowhere(), fate).unwrap();
         assert_eq!(gone, vec![unnamed]);
         assert_eq!(store.list().unwrap(), vec![named]);
     }

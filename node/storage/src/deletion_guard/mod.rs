@@ -18,6 +18,5 @@ pub mod sweep;
 
 pub(crate) use archive::ArchivePermit;
 pub(crate) use gc::Permit;
-pub use gc::UnknownOriginals;
 #[cfg(test)]
 pub(crate) use {gc::sweep as sweep_store, status::LocalStatus, status::local_status};

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use anyhow::bail;
@@ -20,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
 use super::decision::{Holders, Occasion, Usage, Verdict};
-use super::gc::{Collected, Collector, Record, UnknownOriginals};
+use super::gc::{Collected, Collector, Record};
 use super::leader::propose;
 use super::status::{LocalStatus, is_freed, local_status};
 use super::{found, revision};
@@ -55,7 +56,8 @@ const LISTS_GRACE: Duration = Duration::from_secs(45);
 pub struct Options {
     pub catalog: Handle,
     pub blobs: Store,
-    pub unknown_originals: UnknownOriginals,
+    /// Where the originals go that the catalogue doesn't know.
+    pub found_folder: PathBuf,
     pub statuses: watch::Receiver<Table>,
     /// A client for the `VERIFY` protocol.
     pub verifier: rpc::Client,
@@ -181,7 +183,7 @@ impl Options {
             occasion,
             now: SystemTime::now(),
             grace,
-            unknown_originals: self.unknown_originals.clone(),
+            found_folder: self.found_folder.clone(),
         };
         collector.collect(hashes, |hash| self.record(hash))
     }

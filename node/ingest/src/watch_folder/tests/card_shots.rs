@@ -325,7 +325,7 @@ async fn a_shot_in_a_second_watch_folder_is_a_duplicate_until_it_changes() {
     options.path = data.join("other");
     options.journal = data.join("other-journal");
     options.filter = Filter::configured(&[], Some(Detect::ALL), None, None).unwrap();
-    watcher.node.journal = Journal::open(options.journal.clone()).unwrap();
+    watcher.node.journal = Journal::open(&options.journal).unwrap();
     watcher.node.service = Service::new(options, watcher.node.service.handle.clone()).0;
     watcher.sequences = watcher.node.service.sequences().unwrap();
 

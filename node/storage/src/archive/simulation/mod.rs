@@ -17,7 +17,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use bytes::Bytes;
-use catalog::archive::{ArchiveCommand, ArchiveCopy, CopyState, Details, FolderId, Mount};
+use catalog::archive::{
+    ArchiveCommand, ArchiveCopy, CopyState, Details, FolderId, Mount, NOTICE_PERIOD,
+};
+use catalog::deletion::DeletionCommand;
 use catalog::library::video::Video;
 use catalog::{Catalog, Command, Reply};
 use object_store::memory::InMemory;
@@ -171,6 +174,7 @@ impl Simulation {
                     let node = self.pick(self.live_nodes()).unwrap();
                     self.start_batches(node);
                 }
+                130..133 => self.end_notice_periods(),
                 _ => self.answer_request(),
             }
             self.finish_step()
@@ -181,9 +185,16 @@ impl Simulation {
         self.settle().await?;
         // Nothing else finds the damage to a copy that is never read.
         self.verify(|_| true);
+        self.end_notice_periods();
         self.settle().await?;
         self.check_outcome()?;
         Ok(self.reached)
+    }
+
+    /// Makes the announced deletions due.
+    fn end_notice_periods(&mut self) {
+        self.now = self.now + NOTICE_PERIOD;
+        self.apply(Command::Deletion(DeletionCommand::Release));
     }
 
     async fn finish_step(&mut self) -> Result<()> {

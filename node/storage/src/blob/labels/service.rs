@@ -141,7 +141,7 @@ pub(super) struct Labeller {
 
 impl Labeller {
     pub(super) fn new(view: Handle, store: Store, cluster: ClusterId, reserve_bytes: u64) -> Self {
-        store.start_labelling(cluster);
+        store.start_labelling();
         Self {
             projects: view.read(project_names),
             awaited_revision: Some(revision::of_store(&store, cluster)),

@@ -16,7 +16,7 @@ use super::named_folder::{self, Method};
 use super::service::{Changes, Labeller};
 use super::*;
 use crate::blob::{Store, fixture};
-use crate::deletion_guard::{LocalStatus, UnknownOriginals, sweep_store};
+use crate::deletion_guard::{LocalStatus, sweep_store};
 
 const NODE: NodeId = NodeId(1);
 const OLD: ClusterId = ClusterId::from_uuid(Uuid::from_u128(1));
@@ -197,17 +197,12 @@ async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
     labelled(&store, b"3", "Coast", Some(1), "CLIP/C1.XML");
     labelled(&store, b"4", "Coast", Some(2), "CLIP/C1.MXF");
     labelled(&store, b"5", "..", None, "../../x");
-    // The originals were copied to the disk after the node was created.
-    let unknown = UnknownOriginals {
-        folder: dir.path().join("found"),
-        before: SystemTime::UNIX_EPOCH,
-    };
-    let found = &unknown.folder;
+    let found = dir.path().join("found");
     fs::create_dir_all(found.join("Coast")).unwrap();
     fs::write(found.join("Coast/a.mov"), b"x").unwrap();
     let later = SystemTime::now() + Duration::from_hours(1);
-    let removed = sweep_store(&store, later, Duration::ZERO, &unknown, |_| {
-        LocalStatus::Unreferenced
+    let removed = sweep_store(&store, later, Duration::ZERO, &found, |_| {
+        LocalStatus::Unknown
     });
     assert!(removed.unwrap().is_empty() && store.list().unwrap().is_empty());
 
@@ -282,18 +277,19 @@ async fn an_original_that_is_copied_in_without_a_label_is_not_garbage() {
 
     let store = Node::start(dir.path(), NEW).await.store;
     let abandoned = adopt(&store, b"3");
-    let unknown = UnknownOriginals {
-        folder: dir.path().join("found"),
-        before: SystemTime::UNIX_EPOCH,
-    };
+    let unknown = dir.path().join("found");
     let later = SystemTime::now() + Duration::from_hours(1);
-    let removed = sweep_store(&store, later, Duration::ZERO, &unknown, |_| {
-        LocalStatus::Unreferenced
+    let removed = sweep_store(&store, later, Duration::ZERO, &unknown, |hash| {
+        if *hash == deleted {
+            LocalStatus::Deleted
+        } else {
+            LocalStatus::Unknown
+        }
     });
     let mut garbage = vec![deleted, abandoned];
     garbage.sort_unstable();
     assert_eq!(removed.unwrap(), garbage);
-    let found = unknown.folder.join(copied.to_string());
+    let found = unknown.join(copied.to_string());
     assert_eq!(fs::read(found).unwrap(), b"2");
 }
 

@@ -91,9 +91,8 @@ impl Store {
         self.record_verified(files.iter().map(|(_, _, hash)| *hash));
         for (_, _, hash) in files {
             self.damage.record(hash, false);
-            if let Some(labelling) = self.labelling.get() {
-                let mut adopted = labelling.adopted.lock();
-                adopted.push(**hash);
+            if let Some(adopted) = self.adopted.get() {
+                adopted.lock().push(**hash);
             }
         }
         Ok(())

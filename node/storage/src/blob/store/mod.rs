@@ -19,12 +19,11 @@ use std::num::NonZeroU64;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, SystemTime};
 
 use catalog::library::video::Video;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::chunk_hashes::{self, ChunkHashes};
-use protocol::id::{BlobHash, ClusterId};
+use protocol::id::BlobHash;
 use protocol::upload::{ChunkHash, Layout};
 use rustix::fs::{Advice, CWD, RenameFlags};
 use rustix::io::Errno;
@@ -49,9 +48,6 @@ pub use pin::{Pin, PinSet};
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
-
-/// Empty file beside the chunk hashes, created when this data folder first got labels.
-const LABELS_BEGUN: &str = "labels-begun";
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -108,22 +104,14 @@ pub struct Store {
     limit: Arc<OnceLock<capacity::Limit>>,
     /// Unset on nodes without archives.
     archives: Arc<OnceLock<Archives>>,
-    /// Unset on workers without a replica, which write no labels.
-    labelling: Arc<OnceLock<Labelling>>,
+    /// The blobs that were added since the label service last checked. Unset on workers without a
+    /// replica, which write no labels.
+    adopted: Arc<OnceLock<Mutex<Vec<BlobHash>>>>,
     /// The blobs that this process has added, and has not written a label for.
     unlabelled: Arc<Mutex<BTreeSet<BlobHash>>>,
     /// When this process last added or renewed each recent blob.
     additions: Arc<Mutex<BTreeMap<BlobHash, Instant>>>,
     pins: pin::Pins,
-}
-
-#[derive(Debug)]
-struct Labelling {
-    cluster: ClusterId,
-    /// Since when every original that a video uses gets a label; `None` if the disk fails.
-    began_at: Option<SystemTime>,
-    /// Blobs that were added since the label service last checked.
-    adopted: Mutex<Vec<BlobHash>>,
 }
 
 impl Store {
@@ -152,7 +140,7 @@ impl Store {
             in_place: Arc::default(),
             limit: Arc::default(),
             archives: Arc::default(),
-            labelling: Arc::default(),
+            adopted: Arc::default(),
             unlabelled: Arc::default(),
             additions: Arc::default(),
             pins: pin::Pins::default(),
@@ -193,50 +181,21 @@ impl Store {
     }
 
     /// Starts recording new blobs for [`Self::take_adopted`].
-    pub(super) fn start_labelling(&self, cluster: ClusterId) {
-        let mark = self
-            .root
-            .with_file_name(chunk_hashes::FOLDER)
-            .join(LABELS_BEGUN);
-        // This fails at every start except the first.
-        drop(File::create_new(&mark));
-        self.labelling.get_or_init(|| Labelling {
-            cluster,
-            began_at: mark.metadata().and_then(|mark| mark.modified()).ok(),
-            adopted: Mutex::default(),
-        });
+    pub(super) fn start_labelling(&self) {
+        self.adopted.get_or_init(Mutex::default);
     }
 
     /// Returns the blobs that were added since the last call.
     pub(super) fn take_adopted(&self) -> Vec<BlobHash> {
-        self.labelling.get().map_or_else(Vec::new, |labelling| {
-            std::mem::take(&mut *labelling.adopted.lock())
-        })
+        self.adopted
+            .get()
+            .map_or_else(Vec::new, |adopted| std::mem::take(&mut *adopted.lock()))
     }
 
     /// Reads the blob's label, which is empty if there is none.
     pub(crate) fn label(&self, hash: &BlobHash) -> Result<Label, Error> {
         let blob = self.path(hash);
         Label::read(&blob).map_err(Error::io("cannot read the label of", &blob))
-    }
-
-    /// Whether the blob may belong to another cluster, such as the one before a restore. Either its
-    /// label says so, or it has no label and appeared without being adopted.
-    pub(crate) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
-        let Some(own) = self.labelling.get() else {
-            return false;
-        };
-        let Ok(label) = self.label(hash) else {
-            return true;
-        };
-        if !label.files.is_empty() {
-            return label.files.iter().any(|file| file.cluster != own.cluster);
-        }
-        // Older blobs were stored by a release without labels. `entered_at` is rounded down, and
-        // the margin also covers the resolution of the file system's clock.
-        let times = self.entered_at(hash).zip(own.began_at);
-        let is_new = times.is_some_and(|(at, began_at)| at + Duration::from_secs(2) > began_at);
-        is_new && !self.unlabelled().contains(hash)
     }
 
     /// Whether this process has added the blob, and no video has used it, as after a refused upload.
