@@ -129,7 +129,7 @@ async fn every_proposer_gets_the_reply_to_its_own_command() {
 }
 
 #[tokio::test]
-async fn a_command_too_large_for_an_entry_is_refused_without_side_effects() {
+async fn a_command_is_staged_if_it_exceeds_an_entry_and_refused_if_it_is_too_large() {
     let dir = TempDir::new().expect("a folder");
     let (handle, _service) = start(options(dir.path())).await;
     let rename = |length| {
@@ -138,10 +138,16 @@ async fn a_command_too_large_for_an_entry_is_refused_without_side_effects() {
             filename: "x".repeat(length),
         })
     };
-    for length in [ENTRY_MAX, 1 << 20, 2 << 20] {
+    let staged = handle.propose(Caller::Node, rename(ENTRY_MAX)).await;
+    assert!(
+        matches!(staged, Err(Error::Rejected(Rejection::NotFound { .. }))),
+        "{staged:?}"
+    );
+
+    for length in [256 << 10, 1 << 20, 2 << 20] {
         let refused = handle.propose(Caller::Node, rename(length)).await;
         assert!(
-            matches!(refused, Err(Error::Rejected(Rejection::Limit { .. }))),
+            matches!(&refused, Err(Error::Rejected(why)) if why.kind() == catalog::rejection::Kind::Limit),
             "{refused:?}"
         );
     }

@@ -13,7 +13,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::authority::{self, Identity};
 use node_base::runtime::blocking;
 use protocol::cluster::ca::{NewCa, Request, Response};
-use protocol::id::{BlobHash, NodeId};
+use protocol::id::BlobHash;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -78,10 +78,7 @@ impl Service {
                     }
                 });
             }
-            let lacking = failure.filter(|failure| failure.step == Step::FetchKey);
-            let lacking = lacking.map(|_| self.identity.node());
-            let found = catalog.read(|catalog| warnings(catalog, lacking));
-            self.warnings.send_replace(found);
+            self.warnings.send_replace(catalog.read(warnings));
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -225,9 +222,7 @@ pub async fn ask_key_holders(client: &rpc::Client, request: &Request) -> anyhow:
     bail!("no node with the CA key responded ({})", reasons.join("; "))
 }
 
-/// `lacking` is this node if it has failed to fetch the key, which the catalogue doesn't record
-/// below format level 4.
-fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
+fn warnings(catalog: &Catalog) -> Vec<String> {
     let names = |nodes: &[&Node]| {
         let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
         names.join(", ")
@@ -243,7 +238,7 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
     }
     let lacks_key = |node: &&Node| {
         let has_reported = catalog.ca().holders.get(&node.id) == Some(&false);
-        node.role == Role::Voter && (has_reported || Some(node.id) == lacking)
+        node.role == Role::Voter && has_reported
     };
     let voters: Vec<&Node> = catalog.permanent_members().filter(lacks_key).collect();
     if voters.is_empty() {
@@ -264,6 +259,7 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
 mod tests {
     use catalog::cluster::ca::CaState;
     use catalog::snapshot::Record;
+    use protocol::id::NodeId;
     use testkit::cluster::voter;
 
     use super::*;
@@ -277,7 +273,7 @@ mod tests {
         };
         let records = [Record::Ca(state)].into_iter();
         let records = records.chain(nodes.map(|id| Record::Node(voter(id))));
-        warnings(&Catalog::from_records(records), None).concat()
+        warnings(&Catalog::from_records(records)).concat()
     }
 
     #[test]

@@ -199,10 +199,11 @@ pub async fn apply_with(
     }
     commands.extend(later);
 
-    match mode {
-        Mode::Apply => drop(catalog.propose_all(caller, commands).await?),
-        Mode::DryRun => apply_to_copy(catalog, caller, commands).map_err(raft::Error::from)?,
-    }
+    let proposed = match mode {
+        Mode::Apply => catalog.propose_all(caller, commands).await.map(drop),
+        Mode::DryRun => apply_to_copy(catalog, caller, commands).map_err(raft::Error::from),
+    };
+    proposed?;
 
     let describe = match mode {
         Mode::Apply => Difference::made,

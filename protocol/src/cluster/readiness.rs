@@ -37,7 +37,8 @@ pub enum ReasonCode {
 impl Readiness {
     /// The sentence for [`Self::code`].
     pub fn coded_reason(&self) -> Option<&str> {
-        self.code.and(self.reasons.first()).map(String::as_str)
+        let first = self.reasons.first().map(String::as_str);
+        first.filter(|_| self.code.is_some())
     }
 
     /// The node's explanation, if it is no longer a member.

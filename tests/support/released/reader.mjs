@@ -46,6 +46,11 @@ function corrected(then, now, path) {
   if (then.status === "virtual" && now.status === "ready" && /stringout/.test(path)) {
     return { ...then, status: "ready", progress_permille: 1000 };
   }
+  // Up to 0.4.0, a match by name was reported as a user's, with a flag.
+  if ("is_by_name" in then) {
+    const { is_by_name, ...match } = then;
+    return is_by_name ? { ...match, found_by: "name" } : match;
+  }
   // Different audio doesn't stop Resolve from linking a proxy.
   if (then.editor !== "DaVinci Resolve" || !then.blocked_by.includes("audio")) return then;
 
@@ -286,7 +291,9 @@ export class Reader {
         // Later versions add built-in presets.
         const list = await this.json(`/api/v1/${part}`);
         const names = (was.items ?? was).map(({ name }) => name);
-        const items = list.items.filter(({ name, built_in }) => !built_in || names.includes(name));
+        // Up to 0.4.0, the presets for review files were listed only with `all_codecs`.
+        const wasListed = ({ codec }) => codec !== "h264" || part.includes("all_codecs");
+        const items = list.items.filter(wasListed).filter(({ name, built_in }) => !built_in || names.includes(name));
         found[part] = Array.isArray(was) ? items : { ...list, items, total: items.length };
       } else if (part in ITEM_PATHS) {
         found[part] = await mapEntries(was, (id) => this.json(`/api/v1/${ITEM_PATHS[part](id)}`));

@@ -56,6 +56,11 @@ async fn a_worker_hands_in_results_and_nothing_else() {
             .await
             .expect("announced");
     }
+    eventually("the catalogue", || async {
+        worker.level() == leader.level()
+    })
+    .await;
+
     // Until the first user exists, any client that can reach a node has full access.
     let first = worker.propose(Caller::Node, administrator(1)).await;
     first.expect("the first administrator");
