@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog::render::budget::{Budget, Footprint, Machine, Share};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 /// Shared by all services that run workers. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -33,7 +33,7 @@ impl Allocator {
     }
 
     pub(crate) fn grant(&self, footprint: Footprint, share: Share) -> Grant {
-        let mut spare_bytes = self.spare_bytes();
+        let mut spare_bytes = self.spare_bytes.lock();
         let budget = footprint.budget(self.machine, share, *spare_bytes);
         *spare_bytes -= budget.thread_memory_bytes;
 
@@ -42,14 +42,10 @@ impl Allocator {
             allocator: self.clone(),
         }
     }
-
-    fn spare_bytes(&self) -> MutexGuard<'_, u64> {
-        self.spare_bytes.lock()
-    }
 }
 
 impl Drop for Grant {
     fn drop(&mut self) {
-        *self.allocator.spare_bytes() += self.budget.thread_memory_bytes;
+        *self.allocator.spare_bytes.lock() += self.budget.thread_memory_bytes;
     }
 }

@@ -20,11 +20,20 @@ const NEW_WORDING = new Map([
     "It came through an upload link, but its video didn't.",
     "It came through an upload link, so a member has to attach it.",
   ],
+  [
+    "This recording has one file per track. Its 2 files are played as one.",
+    "This video was recorded in 2 files, which are played as one.",
+  ],
 ]);
 
-/** Warnings that earlier releases don't give: a guest's subtitle file is waiting, or DPX frames have no rate. */
-const NEW_WARNING =
-  /^(The subtitle file "talk[^"]*" came through an upload link, so it isn't used yet\.|The frames have no frame rate,)/;
+/** Warnings and notices that earlier releases don't give. */
+const NEW_WARNINGS = [
+  /^The subtitle file "talk[^"]*" came through an upload link, so it isn't used yet\./,
+  /^The frames have no frame rate,/,
+  /^The file isn't valid Unicode, so its encoding was guessed\./,
+  /^This recording has one file per track\.$/,
+  /^colour$/,
+];
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
@@ -61,7 +70,7 @@ function corrected(then, now, path) {
 /** Lists what is missing or different in `now` compared with `then`; additional fields are allowed. */
 function* differences(then, now, path = "") {
   if (Array.isArray(then) && Array.isArray(now)) {
-    const isNew = (entry) => typeof entry === "string" && (NEW_WARNING.test(entry) || entry === "colour");
+    const isNew = (entry) => typeof entry === "string" && NEW_WARNINGS.some((text) => text.test(entry));
     const entries = then.some(isNew) ? now : now.filter((entry) => !isNew(entry));
     if (then.length !== entries.length) yield `${path}: ${then.length} entries were ${entries.length}`;
     for (const [at, entry] of then.entries()) yield* differences(entry, entries[at], `${path}[${at}]`);

@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 
 use container::join::recipe::Source;
 use gst::prelude::*;
-use parking_lot::{Condvar, Mutex, MutexGuard};
+use parking_lot::{Condvar, Mutex};
 use protocol::blob::Pages;
 use protocol::failure::Failure;
 use protocol::upload::CHUNK_SIZE;
@@ -119,12 +119,12 @@ pub(crate) fn expect_chunks(
     let listen = move || {
         while let Ok(Some(arrival)) = worker::read_frame(&mut io::stdin().lock()) {
             match arrival {
-                Arrival::Chunk(chunk) => drop(partial.lock().here.chunks.insert(chunk)),
-                Arrival::Pages(chunk, pages) => partial.lock().here.add_pages(chunk, pages),
+                Arrival::Chunk(chunk) => drop(partial.chunks.lock().here.chunks.insert(chunk)),
+                Arrival::Pages(chunk, pages) => partial.chunks.lock().here.add_pages(chunk, pages),
             }
             partial.arrived.notify_all();
         }
-        partial.lock().is_over = true;
+        partial.chunks.lock().is_over = true;
         partial.arrived.notify_all();
     };
     let thread = std::thread::Builder::new().name("parts".to_owned());
@@ -151,12 +151,8 @@ impl Partial {
         Some((partial, *offset))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Chunks> {
-        self.chunks.lock()
-    }
-
     fn has(&self, range: &Range<u64>) -> bool {
-        self.lock().here.covers(range)
+        self.chunks.lock().here.covers(range)
     }
 
     fn ask(&self, chunks: &mut Chunks, needed: impl Iterator<Item = u32>) -> io::Result<()> {
@@ -172,7 +168,7 @@ impl Partial {
 
     /// Requests the pages of `ranges`, or their whole chunk if that is mostly needed.
     fn ask_for_pages(&self, ranges: impl Iterator<Item = Range<u64>>) -> io::Result<()> {
-        let mut chunks = self.lock();
+        let mut chunks = self.chunks.lock();
         let mut needed = Coverage::default();
         for range in ranges {
             for chunk in chunks.requested.gaps(&range) {
@@ -197,7 +193,7 @@ impl Partial {
 
     /// Blocks until the range is on disk.
     fn wait_for(&self, range: &Range<u64>) -> io::Result<()> {
-        let mut chunks = self.lock();
+        let mut chunks = self.chunks.lock();
         let unrequested: Vec<u32> = chunks.requested.gaps(range).collect();
         self.ask(&mut chunks, unrequested.into_iter())?;
         while !chunks.here.covers(range) {
@@ -335,7 +331,7 @@ impl Original {
         };
         let arriving = ranges.flat_map(|range| self.arriving(range));
         let requested = arriving.flat_map(|(_, range)| chunks_of(range));
-        partial.ask(&mut partial.lock(), requested)
+        partial.ask(&mut partial.chunks.lock(), requested)
     }
 
     /// Like [`Self::announce`], for a reader that reads nothing else. It fetches little besides them.

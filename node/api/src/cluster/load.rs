@@ -8,7 +8,7 @@ use api_types::Page;
 use api_types::estimate::LoadSample;
 use axum::extract::State;
 use node_base::runtime::now;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::time::Span;
 use tokio_util::sync::CancellationToken;
 
@@ -27,14 +27,10 @@ pub(crate) struct History(Mutex<VecDeque<LoadSample>>);
 
 impl History {
     fn push(&self, sample: LoadSample) {
-        let mut samples = self.samples();
+        let mut samples = self.0.lock();
         // A clock that was set back leaves samples in the future.
         samples.retain(|old| old.at <= sample.at && sample.at.since(old.at) <= KEPT_FOR);
         samples.push_back(sample);
-    }
-
-    fn samples(&self) -> MutexGuard<'_, VecDeque<LoadSample>> {
-        self.0.lock()
     }
 }
 
@@ -71,7 +67,7 @@ pub(crate) async fn sample(api: &Api) {
 #[utoipa::path(get, path = "/api/v1/queue/history", tag = "nodes",
     responses((status = 200, body = Page<LoadSample>)))]
 pub(crate) async fn get_queue_history(State(api): State<Api>) -> Json<Page<LoadSample>> {
-    let samples = api.transient.load_history.samples().clone();
+    let samples = api.transient.load_history.0.lock().clone();
     Json(Page::of_all(samples.into()))
 }
 
@@ -92,7 +88,7 @@ mod tests {
                 backlog_s: Some(0),
             });
         }
-        let samples = history.samples();
+        let samples = history.0.lock();
         assert_eq!(samples.len(), 25);
         assert_eq!(samples[0].at, Timestamp::from_millis(5 * 3_600_000));
     }

@@ -24,7 +24,7 @@ use futures::future::BoxFuture;
 use node_base::runtime::{blocking, spawn, try_blocking};
 use node_base::speech::hub;
 use node_ingest::upload::{self, generated::GeneratedFile};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, VideoId};
 use tokio_util::io::ReaderStream;
 use tokio_util::sync::CancellationToken;
@@ -65,10 +65,6 @@ impl Downloads {
             latest: Mutex::default(),
         }
     }
-
-    fn latest(&self) -> MutexGuard<'_, Option<Arc<Run>>> {
-        self.latest.lock()
-    }
 }
 
 impl Default for Downloads {
@@ -86,12 +82,6 @@ pub(crate) struct Run {
     replaces: Option<VideoId>,
     status: Mutex<SpeechDownload>,
     cancellation: CancellationToken,
-}
-
-impl Run {
-    fn status(&self) -> MutexGuard<'_, SpeechDownload> {
-        self.status.lock()
-    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -118,10 +108,10 @@ pub(crate) enum Failure {
 #[utoipa::path(get, path = "/api/v1/speech/download", tag = "transcripts",
     responses((status = 200, body = SpeechDownloads), (status = 403, body = Problem)))]
 pub(crate) async fn get_speech_download(State(api): State<Api>) -> Json<SpeechDownloads> {
-    let latest = api.transient.speech_downloads.latest().clone();
+    let latest = api.transient.speech_downloads.latest.lock().clone();
     Json(SpeechDownloads {
         choices: choices(has_gpu(&api)),
-        latest: latest.map(|run| run.status().clone()),
+        latest: latest.map(|run| run.status.lock().clone()),
     })
 }
 
@@ -146,8 +136,8 @@ pub(crate) async fn start_speech_download(
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
 
-    let mut latest = api.transient.speech_downloads.latest();
-    let previous = latest.as_ref().map(|run| run.status().clone());
+    let mut latest = api.transient.speech_downloads.latest.lock();
+    let previous = latest.as_ref().map(|run| run.status.lock().clone());
     if let Some(running) = previous.filter(|it| !matches!(it.state, Stage::Done | Stage::Failed)) {
         if running.model == choice.model {
             return Ok((StatusCode::ACCEPTED, Json(running)));
@@ -185,9 +175,9 @@ pub(crate) async fn start_speech_download(
         (status = 403, body = Problem),
         (status = 409, body = Problem, description = "No download is running, or the model is already being stored")))]
 pub(crate) async fn cancel_speech_download(State(api): State<Api>) -> Result<StatusCode, Error> {
-    let cancelled = api.transient.speech_downloads.latest().take_if(|run| {
+    let cancelled = api.transient.speech_downloads.latest.lock().take_if(|run| {
         // The lock keeps the run from starting to store the model.
-        let status = run.status();
+        let status = run.status.lock();
         if matches!(status.state, Stage::Downloading | Stage::Converting) {
             run.cancellation.cancel();
         }
@@ -248,7 +238,7 @@ fn current_model(api: &Api) -> Option<VideoId> {
 async fn install_and_report(api: Api, uploads: upload::Handle, run: Arc<Run>) {
     let result = Box::pin(install(&api, &uploads, &run)).await;
 
-    let mut status = run.status();
+    let mut status = run.status.lock();
     match result {
         Ok(()) => {
             info!(model = %run.model, "speech model installed");
@@ -282,7 +272,7 @@ async fn install(api: &Api, uploads: &upload::Handle, run: &Arc<Run>) -> Result<
     blocking(move || drop(folder)).await;
     let model = model?;
 
-    run.status().state = Stage::Storing;
+    run.status.lock().state = Stage::Storing;
     check_still_needed()?;
     let upload = GeneratedFile {
         filename: format!("whisper-{}.ggml", run.model),
@@ -320,7 +310,7 @@ async fn fetch_from_hub(run: Arc<Run>, output: PathBuf) -> Result<(), Failure> {
     tokio::fs::create_dir(&folder).await?;
     let mut on_progress = |progress: hub::Progress| {
         if progress.file == hub::WEIGHTS {
-            let mut status = run.status();
+            let mut status = run.status.lock();
             status.done_bytes = progress.done_bytes;
             status.size_bytes = progress.size_bytes;
         }
@@ -329,7 +319,7 @@ async fn fetch_from_hub(run: Arc<Run>, output: PathBuf) -> Result<(), Failure> {
         .await
         .map_err(|error| Failure::Download(error.to_string()))?;
 
-    run.status().state = Stage::Converting;
+    run.status.lock().state = Stage::Converting;
     try_blocking(move || hub::convert(&folder, &output))
         .await
         .map_err(|error| Failure::Convert(error.to_string()))?

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tracing::warn;
 
@@ -54,23 +54,23 @@ impl<T> Cached<T> {
         is_enough: impl Fn(&T) -> bool,
         read: impl AsyncFnOnce() -> Result<T, Error>,
     ) -> Result<Arc<T>, Error> {
-        if let Some(known) = self.lock().known(&is_enough) {
+        if let Some(known) = self.state.lock().known(&is_enough) {
             return known;
         }
         let _asking = if let Ok(asking) = self.asking.try_lock() {
             asking
         } else {
             // A refresh is already in flight, so serve the stale response.
-            if let Some(old) = self.lock().old(&is_enough) {
+            if let Some(old) = self.state.lock().old(&is_enough) {
                 return Ok(old);
             }
             self.asking.lock().await
         };
-        if let Some(known) = self.lock().known(&is_enough) {
+        if let Some(known) = self.state.lock().known(&is_enough) {
             return known;
         }
         let answer = read().await;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         match answer {
             Ok(answer) => {
                 let answer = Arc::new(answer);
@@ -84,10 +84,6 @@ impl<T> Cached<T> {
                 state.old(&is_enough).ok_or(error)
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State<T>> {
-        self.state.lock()
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
 use protocol::upload::card::camera_root;
@@ -32,10 +32,6 @@ struct Imported {
 }
 
 impl FrameFilter {
-    fn lock(&self) -> MutexGuard<'_, Imported> {
-        self.imported.lock()
-    }
-
     /// Sets the relative paths of the files that were imported as ordinary files.
     pub fn set_ordinary<'a>(&self, paths: impl Iterator<Item = &'a str>) {
         let mut folders: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -43,17 +39,17 @@ impl FrameFilter {
             let names = folders.entry(folder.to_owned()).or_default();
             names.insert(name.to_owned());
         }
-        self.lock().ordinary = Some(folders);
+        self.imported.lock().ordinary = Some(folders);
     }
 
     /// Whether [`Self::set_ordinary`] has been called.
     pub fn is_ready(&self) -> bool {
-        self.lock().ordinary.is_some()
+        self.imported.lock().ordinary.is_some()
     }
 
     /// Records that a sequence exists, so that its pattern stays the same.
     pub fn add_sequence(&self, folder: &str, pattern: &Pattern) {
-        let mut imported = self.lock();
+        let mut imported = self.imported.lock();
         let patterns = imported.patterns.entry(folder.to_owned()).or_default();
         if !patterns.contains(pattern) {
             patterns.push(pattern.clone());
@@ -63,7 +59,7 @@ impl FrameFilter {
     /// Whether the file at this relative path is a WAV file for a sequence in its folder.
     pub fn is_audio(&self, path: &str) -> bool {
         let (folder, name) = split(path);
-        let imported = self.lock();
+        let imported = self.imported.lock();
         let mut patterns = imported.patterns.get(folder).into_iter().flatten();
         let extension = name.rsplit('.').next().unwrap_or_default();
         extension.eq_ignore_ascii_case("wav")
@@ -74,7 +70,7 @@ impl FrameFilter {
     /// the others are too.
     pub fn sequences<'a>(&self, folder: &str, names: impl Iterator<Item = &'a str>) -> Vec<Group> {
         let (known, ordinary) = {
-            let imported = self.lock();
+            let imported = self.imported.lock();
             let ordinary = imported.ordinary.as_ref().and_then(|it| it.get(folder));
             let known = imported.patterns.get(folder).cloned().unwrap_or_default();
             (known, ordinary.cloned().unwrap_or_default())
@@ -130,6 +126,7 @@ impl Filter {
             return;
         };
         let known = frames
+            .imported
             .lock()
             .patterns
             .get(folder)

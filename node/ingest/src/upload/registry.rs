@@ -10,7 +10,7 @@ use catalog::{Command, Rejection};
 use node_base::runtime::{blocking, spawn};
 use node_cluster::node_status;
 use node_storage::blob;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::FileKey;
 use tokio::sync::{Semaphore, watch};
@@ -181,11 +181,13 @@ impl Handle {
     }
 
     fn find_loaded(&self, upload: UploadId) -> Option<Arc<ActiveUpload>> {
-        Some(Arc::clone(&self.uploads().by_id.get(&upload)?.live))
+        Some(Arc::clone(
+            &self.inner.uploads.lock().by_id.get(&upload)?.live,
+        ))
     }
 
     pub(super) fn mark_announced(&self, upload: UploadId) {
-        if let Some(entry) = self.uploads().by_id.get_mut(&upload) {
+        if let Some(entry) = self.inner.uploads.lock().by_id.get_mut(&upload) {
             entry.is_announced = true;
         }
     }
@@ -337,7 +339,7 @@ impl Handle {
 
     /// Uploads on this node that are registered in the catalogue.
     pub(super) fn announced(&self) -> Vec<Arc<ActiveUpload>> {
-        let uploads = self.uploads();
+        let uploads = self.inner.uploads.lock();
         let entries = uploads.by_id.values();
         entries
             .filter(|entry| entry.is_announced)
@@ -361,7 +363,7 @@ impl Handle {
 
     /// The uploads in memory: the unfinished ones, and those that haven't been evicted yet.
     pub(super) fn loaded(&self) -> Vec<Arc<ActiveUpload>> {
-        let uploads = self.uploads();
+        let uploads = self.inner.uploads.lock();
         uploads
             .by_id
             .values()
@@ -382,7 +384,7 @@ impl Handle {
         live.close().await;
         let upload = live.upload();
         let key = live.meta().key;
-        self.uploads().remove(upload, key);
+        self.inner.uploads.lock().remove(upload, key);
         self.forget_progress(upload);
 
         let handle = self.clone();
@@ -450,7 +452,7 @@ impl Handle {
         if is_shown {
             self.track_progress(&live);
         }
-        let mut uploads = self.uploads();
+        let mut uploads = self.inner.uploads.lock();
         let entry = Entry {
             live: Arc::clone(&live),
             is_announced,
@@ -474,23 +476,19 @@ impl Handle {
 
     /// Indexes an upload under `key`.
     pub(super) fn index_by_key(&self, key: FileKey, upload: UploadId) {
-        self.uploads().by_key.insert(key, upload);
+        self.inner.uploads.lock().by_key.insert(key, upload);
     }
 
     pub(super) fn by_key(&self, key: &FileKey) -> Option<Arc<ActiveUpload>> {
-        let loaded = self.uploads().by_key.get(key).copied();
+        let loaded = self.inner.uploads.lock().by_key.get(key).copied();
         let upload = loaded.or_else(|| self.inner.spool.upload_of_key(key))?;
         self.find(upload).ok()
     }
 
     pub(super) fn private_count(&self) -> usize {
-        let uploads = self.uploads();
+        let uploads = self.inner.uploads.lock();
         let entries = uploads.by_id.values();
         entries.filter(|entry| entry.live.is_private()).count()
-    }
-
-    fn uploads(&self) -> MutexGuard<'_, Uploads> {
-        self.inner.uploads.lock()
     }
 }
 

@@ -9,7 +9,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::{now, spawn};
 use node_storage::origin::{self, Origin};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -44,13 +44,13 @@ pub struct SweepOutcome {
 
 impl Sweeper {
     pub fn state(&self) -> State {
-        self.lock().clone()
+        self.state.lock().clone()
     }
 
     /// Starts a sweep unless one is running. Returns whether it was started.
     pub fn begin(&self, origin: Origin, catalog: Handle, options: Options) -> bool {
         {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             if state.running.is_some() {
                 return false;
             }
@@ -62,16 +62,12 @@ impl Sweeper {
             let _running = Running(&sweeper);
             let result = run(&origin, &catalog, options).await;
             log(&result);
-            sweeper.lock().last = Some(SweepOutcome {
+            sweeper.state.lock().last = Some(SweepOutcome {
                 at_ms: now().as_millis(),
                 result: result.map(Arc::new).map_err(|error| error.to_string()),
             });
         });
         true
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
     }
 }
 
@@ -80,7 +76,7 @@ struct Running<'a>(&'a Sweeper);
 
 impl Drop for Running<'_> {
     fn drop(&mut self) {
-        self.0.lock().running = None;
+        self.0.state.lock().running = None;
     }
 }
 

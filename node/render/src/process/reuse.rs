@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use node_base::runtime::{blocking, spawn};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use rustix::fs::{CWD, RenameFlags};
@@ -116,12 +116,12 @@ impl IdleWorkers {
     }
 
     pub(super) fn discard(&self, video: VideoId) {
-        self.lock().retain(|idle| idle.key.video != video);
+        self.0.lock().retain(|idle| idle.key.video != video);
     }
 
     fn insert(&self, idle: Idle) {
         let expires_at = idle.expires_at;
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         if all.len() > *CORES as usize {
             all.remove(0);
         }
@@ -131,19 +131,15 @@ impl IdleWorkers {
         spawn(async move {
             tokio::time::sleep_until(expires_at).await;
             if let Some(workers) = shared.upgrade().map(Self) {
-                workers.lock().retain(|idle| idle.expires_at > expires_at);
+                workers.0.lock().retain(|idle| idle.expires_at > expires_at);
             }
         });
     }
 
     fn remove(&self, matches: impl Fn(&Key) -> bool) -> Option<Idle> {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let position = all.iter().position(|idle| matches(&idle.key))?;
         Some(all.remove(position))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<Idle>> {
-        self.0.lock()
     }
 }
 

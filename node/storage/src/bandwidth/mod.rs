@@ -21,7 +21,7 @@ use coordinator::raft;
 pub use deadline::timeout;
 pub use meter::{Meter, Meters};
 use node_base::runtime::spawn;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::cluster::bandwidth::Request;
 pub use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::cluster::node_status::SiteTraffic;
@@ -100,7 +100,7 @@ impl Link {
     }
 
     pub fn set_origin_site(&self, site: OriginSite) {
-        let before = std::mem::replace(&mut *self.inner.origin_site(), site);
+        let before = std::mem::replace(&mut *self.inner.origin_site.lock(), site);
         if before != site {
             self.inner.refresh();
         }
@@ -180,10 +180,6 @@ impl Link {
 }
 
 impl Inner {
-    fn origin_site(&self) -> MutexGuard<'_, OriginSite> {
-        self.origin_site.lock()
-    }
-
     /// Reads the site's settings from the catalogue.
     fn refresh(&self) {
         let Some(sharing) = &self.sharing else { return };
@@ -194,7 +190,7 @@ impl Inner {
         });
         let (site, members) = found.unzip();
         sharing.set_members(members.unwrap_or_default());
-        let is_local = match *self.origin_site() {
+        let is_local = match *self.origin_site.lock() {
             OriginSite::AsConfigured => site.as_ref().is_some_and(|site| site.has_origin),
             OriginSite::Own => true,
             OriginSite::Other => false,

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use node_base::runtime::{blocking, spawn};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::blob::{PART_BYTES, Pages};
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
@@ -111,7 +111,7 @@ impl Fetcher {
             partial
         };
         let render = {
-            let mut chunks = partial.chunks();
+            let mut chunks = partial.chunks.lock();
             chunks.renders += 1;
             chunks.renders
         };
@@ -198,7 +198,7 @@ impl Fetcher {
     pub(super) async fn fetched_chunk(&self, hash: BlobHash, offset: u64) -> Option<Bytes> {
         let partial = Arc::clone(self.partials().lock().await.get(&hash)?);
         let index = u32::try_from(offset / u64::from(CHUNK_SIZE)).ok()?;
-        let arrived = Arc::clone(&partial.chunks().known.get(&index)?.arrived);
+        let arrived = Arc::clone(&partial.chunks.lock().known.get(&index)?.arrived);
         // This waits for a fetch in progress, and starts none.
         arrived.get_or_try_init(async || Err(())).await.ok()?;
 
@@ -237,7 +237,7 @@ impl Fetcher {
                 };
                 // The two references are the map's and this task's.
                 let is_idle = Arc::strong_count(&partial) == 2;
-                if is_idle && partial.chunks().left_at.elapsed() >= KEPT_FOR {
+                if is_idle && partial.chunks.lock().left_at.elapsed() >= KEPT_FOR {
                     partials.remove(&partial.hash);
                     return;
                 }
@@ -247,10 +247,6 @@ impl Fetcher {
 }
 
 impl Partial {
-    fn chunks(&self) -> MutexGuard<'_, Chunks> {
-        self.chunks.lock()
-    }
-
     /// Evicts the least recently used idle chunks beyond [`SPARE_CHUNKS`].
     fn shrink(&self, chunks: &mut Chunks) {
         let idle = chunks.known.iter().filter(|(_, chunk)| chunk.readers == 0);
@@ -343,7 +339,7 @@ impl Parts {
 
     fn hold(&self, index: u32) -> Arc<OnceCell<()>> {
         let is_new = self.held.lock().insert(index);
-        let mut chunks = self.partial.chunks();
+        let mut chunks = self.partial.chunks.lock();
         let chunk = chunks.known.entry(index).or_default();
         chunk.readers += u32::from(is_new);
         chunk.used = self.render;
@@ -390,7 +386,7 @@ impl Parts {
 impl Drop for Parts {
     fn drop(&mut self) {
         let held = std::mem::take(&mut *self.held.lock());
-        let mut chunks = self.partial.chunks();
+        let mut chunks = self.partial.chunks.lock();
         for index in held {
             if let Some(chunk) = chunks.known.get_mut(&index) {
                 chunk.readers -= 1;

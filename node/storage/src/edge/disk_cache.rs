@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use node_base::runtime::{blocking, try_blocking};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::GenerationId;
 use tokio::sync::Semaphore;
 use tracing::{debug, info, warn};
@@ -83,7 +83,7 @@ impl DiskCache {
     }
 
     pub(super) fn used_bytes(&self) -> u64 {
-        self.inner.index().used_bytes()
+        self.inner.index.lock().used_bytes()
     }
 
     /// Whether an object of this size can stay.
@@ -108,7 +108,7 @@ impl DiskCache {
 
     /// The generations that have entries which `counts`.
     pub(super) fn generations(&self, counts: fn(&Name) -> bool) -> BTreeSet<GenerationId> {
-        let index = self.inner.index();
+        let index = self.inner.index.lock();
         let names = index.names().filter(counts);
         names.filter_map(|name| name.generation).collect()
     }
@@ -116,7 +116,7 @@ impl DiskCache {
     /// Deletes all entries of `generations`. Blocks.
     pub(super) fn remove_generations(&self, generations: &BTreeSet<GenerationId>) {
         let is_doomed = |name: &Name| name.generation.is_some_and(|id| generations.contains(&id));
-        let doomed: Vec<Name> = self.inner.index().names().filter(is_doomed).collect();
+        let doomed: Vec<Name> = self.inner.index.lock().names().filter(is_doomed).collect();
         for name in doomed {
             self.remove(name);
         }
@@ -124,12 +124,12 @@ impl DiskCache {
 
     /// Deletes an entry. Blocks.
     pub(super) fn remove(&self, name: Name) {
-        self.inner.index().remove(name);
+        self.inner.index.lock().remove(name);
         self.inner.remove_file(name);
     }
 
     pub(super) fn has(&self, name: Name) -> bool {
-        self.inner.index().touch(name)
+        self.inner.index.lock().touch(name)
     }
 
     /// Returns a fetched object or block, if it is cached and undamaged.
@@ -204,10 +204,6 @@ impl DiskCache {
 }
 
 impl Inner {
-    fn index(&self) -> MutexGuard<'_, Index> {
-        self.index.lock()
-    }
-
     fn path(&self, name: Name) -> PathBuf {
         self.folder.join(name.to_string())
     }
@@ -255,12 +251,12 @@ impl Inner {
     }
 
     fn add_to_index(&self, name: Name, size_bytes: u64) {
-        self.index().insert(name, size_bytes);
+        self.index.lock().insert(name, size_bytes);
         self.shrink_to(self.budget_bytes);
     }
 
     fn shrink_to(&self, budget_bytes: u64) {
-        let evicted = self.index().shrink_to(budget_bytes);
+        let evicted = self.index.lock().shrink_to(budget_bytes);
         for name in evicted {
             self.remove_file(name);
         }
@@ -305,7 +301,7 @@ impl Inner {
             self.add_to_index(name, size_bytes);
         }
         if files > 0 {
-            let bytes = self.index().used_bytes();
+            let bytes = self.index.lock().used_bytes();
             info!(files, bytes, "indexed the disk cache");
         }
         Ok(())

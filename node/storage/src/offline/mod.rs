@@ -20,7 +20,7 @@ use coordinator::raft;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use node_base::runtime::now;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -141,18 +141,26 @@ impl Exchange {
     async fn prune(&self) {
         let mut changes = self.catalog().pending().changes();
         loop {
-            let is_idle = self.inboxes().values().all(|(inbox, _)| inbox.is_empty());
+            let is_idle = self
+                .inboxes
+                .lock()
+                .values()
+                .all(|(inbox, _)| inbox.is_empty());
             if is_idle {
                 drop(changes.changed().await);
                 continue;
             }
             sleep(TICK).await;
             let (peers, applied) = (self.peers(), self.applied());
-            let nodes: Vec<NodeId> = self.inboxes().keys().copied().collect();
+            let nodes: Vec<NodeId> = self.inboxes.lock().keys().copied().collect();
             for node in nodes {
-                let is_silent = self.inboxes().get(&node).is_some_and(|(inbox, heard_at)| {
-                    !inbox.is_empty() && heard_at.elapsed() >= SILENT_MAX
-                });
+                let is_silent = self
+                    .inboxes
+                    .lock()
+                    .get(&node)
+                    .is_some_and(|(inbox, heard_at)| {
+                        !inbox.is_empty() && heard_at.elapsed() >= SILENT_MAX
+                    });
                 if !self.is_member(node) {
                     self.change_inbox(node, |inbox| !std::mem::take(inbox).is_empty());
                 } else if is_silent && peers.contains_key(&node) {
@@ -167,7 +175,7 @@ impl Exchange {
     /// Asks a silent node about its items. It may have synced them all and restarted.
     async fn probe(&self, node: NodeId) {
         let response = self.call(node, &Request::Probe, RESPONSE_WITHIN).await;
-        if let Some((inbox, heard_at)) = self.inboxes().get_mut(&node) {
+        if let Some((inbox, heard_at)) = self.inboxes.lock().get_mut(&node) {
             // Ignore the response if an update has overtaken it.
             if let Some(Response::NoItems { applied }) = response
                 && heard_at.elapsed() >= SILENT_MAX
@@ -180,7 +188,7 @@ impl Exchange {
 
     /// Changes an inbox, and updates the local view if `change` returns true.
     fn change_inbox(&self, node: NodeId, change: impl FnOnce(&mut Inbox) -> bool) {
-        let mut inboxes = self.inboxes();
+        let mut inboxes = self.inboxes.lock();
         if let Some((inbox, _)) = inboxes.get_mut(&node)
             && change(inbox)
         {
@@ -230,9 +238,5 @@ impl Exchange {
 
     fn statuses(&self) -> Table {
         Table::clone(&self.statuses.borrow())
-    }
-
-    fn inboxes(&self) -> MutexGuard<'_, BTreeMap<NodeId, (Inbox, Instant)>> {
-        self.inboxes.lock()
     }
 }

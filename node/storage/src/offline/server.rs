@@ -73,7 +73,7 @@ impl Exchange {
                 warn!(%from, %error, "cannot store the copy of a pending item");
             }
         }
-        let nodes: Vec<NodeId> = self.inboxes().keys().copied().collect();
+        let nodes: Vec<NodeId> = self.inboxes.lock().keys().copied().collect();
         for file in complete {
             let id = ItemId::File(file.video);
             for node in &nodes {
@@ -92,7 +92,7 @@ impl Exchange {
     }
 
     fn apply(&self, from: NodeId, update: Update, has_changes: bool) -> bool {
-        let mut inboxes = self.inboxes();
+        let mut inboxes = self.inboxes.lock();
         let entry = inboxes.entry(from);
         let (inbox, heard_at) = entry.or_insert_with(|| (Inbox::default(), Instant::now()));
         *heard_at = Instant::now();

@@ -66,7 +66,7 @@ impl SpriteCapture {
             let at = info.buffer().and_then(|buffer| buffer.pts());
             let frame = rate.ns_to_frame(at.map_or(0, gst::ClockTime::nseconds));
             if frame.is_multiple_of(every) {
-                in_filter.lock().pending.push(frame);
+                in_filter.state.lock().pending.push(frame);
                 gst::PadProbeReturn::Ok
             } else {
                 // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
@@ -83,9 +83,9 @@ impl SpriteCapture {
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                let has_failed = capture.lock().failure.is_some();
+                let has_failed = capture.state.lock().failure.is_some();
                 if !has_failed && let Err(failure) = capture.take(&sample) {
-                    capture.lock().failure = Some(failure);
+                    capture.state.lock().failure = Some(failure);
                 }
                 Ok(gst::FlowSuccess::Ok)
             })
@@ -98,7 +98,7 @@ impl SpriteCapture {
         let at_ns = sample_time(sample)
             .and_then(|ns| u64::try_from(ns).ok())
             .ok_or_else(|| internal("a thumbnail has no timestamp"))?;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.pending.is_empty() {
             return Err(internal("an unexpected thumbnail arrived"));
         }
@@ -112,7 +112,7 @@ impl SpriteCapture {
 
     /// Writes the last sheet, and returns all sheets.
     pub(crate) fn finish(&self) -> Result<Vec<Sheet>, Failure> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.failure.take().map_or(Ok(()), Err)?;
         self.close(&mut state)?;
         Ok(std::mem::take(&mut state.sheets))
@@ -141,10 +141,6 @@ impl SpriteCapture {
             cells: thumbnails.iter().map(|(cell, _)| *cell).collect(),
         });
         Ok(())
-    }
-
-    fn lock(&self) -> parking_lot::MutexGuard<'_, State> {
-        self.state.lock()
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use catalog::render::on_demand::{PREFETCH_MAX, Stream, Viewer};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 
@@ -77,7 +77,7 @@ pub(super) struct Hold<'a> {
 impl Viewers {
     /// Records a request for `segment`, which starts at `frame`.
     pub(super) fn request(&self, key: Key, stream: Stream, segment: u32, frame: u64) -> Hints {
-        let mut table = self.lock();
+        let mut table = self.0.lock();
         let history = table.history(key);
         history.frame = frame;
         let prefetch = history.advance(stream, segment);
@@ -100,7 +100,7 @@ impl Viewers {
     /// Records that no request is waiting for `segment` any more. After `delay`, the viewer's next
     /// request for another segment cancels it.
     pub(super) fn drop_segment(&self, key: Key, stream: Stream, segment: u32, delay: Duration) {
-        let mut table = self.lock();
+        let mut table = self.0.lock();
         let dropped = &mut table.history(key).dropped;
         dropped.retain(|&(of, number, _)| (of, number) != (stream, segment));
         let due = Instant::now() + delay;
@@ -109,18 +109,18 @@ impl Viewers {
 
     /// Records that the viewer is about to play `frame`.
     pub(super) fn seek(&self, key: Key, frame: u64) {
-        self.lock().history(key).frame = frame;
+        self.0.lock().history(key).frame = frame;
     }
 
     /// The source frame that the viewer last requested, or else the first.
     pub(super) fn position(&self, key: Key) -> u64 {
-        let table = self.lock();
+        let table = self.0.lock();
         table.histories.get(&key).map_or(0, |history| history.frame)
     }
 
     /// Registers a waiting request; `None` if the viewer or the node has too many.
     pub(super) fn hold(&self, key: Key, stream: Stream, segment: Option<u32>) -> Option<Hold<'_>> {
-        let mut table = self.lock();
+        let mut table = self.0.lock();
         let own = table.held.iter().filter(|(by, ..)| by.0 == key.0).count();
         if own >= HELD_PER_VIEWER_MAX || table.held.len() >= HELD_MAX {
             return None;
@@ -132,10 +132,6 @@ impl Viewers {
             entry,
             drop_delay: Some(Duration::ZERO),
         })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock()
     }
 }
 
@@ -154,7 +150,7 @@ impl Hold<'_> {
 impl Drop for Hold<'_> {
     fn drop(&mut self) {
         {
-            let mut table = self.viewers.lock();
+            let mut table = self.viewers.0.lock();
             if let Some(index) = table.held.iter().position(|entry| *entry == self.entry) {
                 table.held.swap_remove(index);
             }

@@ -16,7 +16,7 @@ use node_base::authority;
 use node_base::config::Config;
 use node_base::runtime::spawn;
 use node_base::upload_client;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::cluster::alpn;
 use protocol::upload::NodeUploadStatus;
 use quinn::{Connection, ConnectionError, TransportErrorCode};
@@ -383,7 +383,7 @@ impl KnownNodes {
     /// Forgets a node whose connection broke, so that it is queried again.
     pub(crate) fn lose(&self, node: &ConnectedNode) {
         node.close(b"lost");
-        for (address, entry) in self.nodes().iter_mut() {
+        for (address, entry) in self.inner.nodes.lock().iter_mut() {
             if *address == node.address || entry.is_duplicate {
                 *entry = Entry::default();
             }
@@ -414,7 +414,7 @@ impl KnownNodes {
         for (seen, node_status) in futures::future::join_all(polls).await {
             match node_status {
                 Ok(Ok(outlook)) => {
-                    let mut nodes = self.nodes();
+                    let mut nodes = self.inner.nodes.lock();
                     if let Some(known) = nodes
                         .get_mut(&seen.address)
                         .and_then(|entry| entry.seen.as_mut())
@@ -429,7 +429,7 @@ impl KnownNodes {
             }
         }
         // A node that did not respond last time may do so now.
-        for entry in self.nodes().values_mut() {
+        for entry in self.inner.nodes.lock().values_mut() {
             if entry.trouble.take().is_some() {
                 entry.is_queried = false;
             }
@@ -445,7 +445,7 @@ impl KnownNodes {
 
     fn ask_all(&self, size_bytes: u64) {
         let unasked: Vec<String> = {
-            let mut nodes = self.nodes();
+            let mut nodes = self.inner.nodes.lock();
             let unasked = nodes.iter_mut().filter(|(_, entry)| !entry.is_queried);
             unasked
                 .map(|(address, entry)| {
@@ -459,7 +459,7 @@ impl KnownNodes {
             spawn(async move {
                 let answer = statuses.ask(&address, size_bytes).await;
                 if let Err(trouble) = answer {
-                    if let Some(entry) = statuses.nodes().get_mut(&address) {
+                    if let Some(entry) = statuses.inner.nodes.lock().get_mut(&address) {
                         entry.trouble = Some(trouble);
                     }
                 } else {
@@ -499,7 +499,7 @@ impl KnownNodes {
                 self.know(peer.address.clone());
             }
         }
-        let mut nodes = self.nodes();
+        let mut nodes = self.inner.nodes.lock();
         // A node may have two addresses: keep the first that responds.
         let is_known = nodes.iter().any(|(other, entry)| {
             other != address
@@ -539,14 +539,14 @@ impl KnownNodes {
     }
 
     fn know(&self, address: String) {
-        let mut nodes = self.nodes();
+        let mut nodes = self.inner.nodes.lock();
         if nodes.len() < NODES_MAX {
             nodes.entry(address).or_default();
         }
     }
 
     fn seen(&self) -> Vec<ConnectedNode> {
-        let nodes = self.nodes();
+        let nodes = self.inner.nodes.lock();
         let seen = nodes.values().filter_map(|entry| entry.seen.clone());
         seen.filter(ConnectedNode::is_open).collect()
     }
@@ -559,13 +559,13 @@ impl KnownNodes {
     }
 
     fn is_refused(&self) -> bool {
-        let nodes = self.nodes();
+        let nodes = self.inner.nodes.lock();
         let mut troubles = nodes.values().filter_map(|entry| entry.trouble.as_ref());
         troubles.any(|trouble| trouble.is_refusing)
     }
 
     fn is_waiting(&self) -> bool {
-        let nodes = self.nodes();
+        let nodes = self.inner.nodes.lock();
         nodes.values().any(|entry| {
             let has_answered =
                 entry.seen.is_some() || entry.trouble.is_some() || entry.is_duplicate;
@@ -574,7 +574,7 @@ impl KnownNodes {
     }
 
     fn unreachable(&self) -> Error {
-        let nodes = self.nodes();
+        let nodes = self.inner.nodes.lock();
         let each = nodes.iter().map(|(address, entry)| {
             let trouble = entry.trouble.as_ref();
             let address = trouble.and_then(|it| it.tried.as_ref()).unwrap_or(address);
@@ -591,10 +591,6 @@ impl KnownNodes {
             "if you can only use HTTP, this command needs a node of version 0.4.0 or later; until then, upload in the web UI at {}",
             self.inner.page
         ))
-    }
-
-    fn nodes(&self) -> MutexGuard<'_, BTreeMap<String, Entry>> {
-        self.inner.nodes.lock()
     }
 }
 

@@ -29,7 +29,7 @@ impl Handle {
 
         for (upload, key) in &settled {
             let _moving = self.moving();
-            let key = key.filter(|key| self.uploads().by_key.get(key) == Some(upload));
+            let key = key.filter(|key| self.inner.uploads.lock().by_key.get(key) == Some(upload));
             if let Some(key) = key {
                 self.inner.spool.link_key(&key, *upload)?;
             }
@@ -48,7 +48,7 @@ impl Handle {
         };
 
         if let Err(error) = self.inner.spool.evict(upload) {
-            self.uploads().by_id.insert(upload, entry);
+            self.inner.uploads.lock().by_id.insert(upload, entry);
             return Err(error.into());
         }
         Ok(())
@@ -56,7 +56,7 @@ impl Handle {
 
     /// Removes a settled upload from the registry, unless a request could still write to its folder.
     fn take_unused(&self, upload: UploadId) -> Option<Entry> {
-        let mut uploads = self.uploads();
+        let mut uploads = self.inner.uploads.lock();
         let live = &uploads.by_id.get(&upload)?.live;
         if Arc::strong_count(live) > 1 {
             return None;

@@ -143,7 +143,7 @@ impl Store {
             }
             Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
         }
-        self.unlabelled().insert(*hash);
+        self.unlabelled.lock().insert(*hash);
         self.record_addition(hash);
         drop(lock);
         Ok(folder)

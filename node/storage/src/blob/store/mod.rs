@@ -200,7 +200,7 @@ impl Store {
 
     /// Whether this process has added the blob, and no video has used it, as after a refused upload.
     pub(crate) fn was_never_used(&self, hash: &BlobHash) -> bool {
-        self.unlabelled().contains(hash)
+        self.unlabelled.lock().contains(hash)
             && matches!(Label::path(&self.path(hash)).try_exists(), Ok(false))
     }
 
@@ -208,16 +208,12 @@ impl Store {
     /// count, because a job may be about to open a replaced one.
     pub(crate) fn is_labelled_and_idle(&self, hash: &BlobHash) -> bool {
         let label = self.label(hash).unwrap_or_default();
-        !self.unlabelled().contains(hash)
+        !self.unlabelled.lock().contains(hash)
             && label.files.iter().any(|file| {
                 file.sequence
                     .as_ref()
                     .is_none_or(|part| part.pack.is_some())
             })
-    }
-
-    fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
-        self.unlabelled.lock()
     }
 
     /// Replaces the blob's label atomically and durably, unless the blob has been removed.
@@ -238,7 +234,7 @@ impl Store {
             }
         };
         write().map_err(Error::io("cannot write the label of", &blob))?;
-        self.unlabelled().remove(hash);
+        self.unlabelled.lock().remove(hash);
         sync_dir(folder)
     }
 
@@ -469,7 +465,7 @@ impl Store {
         self.lists.remove(hash);
         self.forget_verified(hash);
         self.frame_lists.forget(hash);
-        self.unlabelled().remove(hash);
+        self.unlabelled.lock().remove(hash);
         self.damage.record(hash, false);
         if existed {
             sync_dir(path.parent().expect("a blob is in a subfolder"))?;

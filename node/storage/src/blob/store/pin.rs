@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::BlobHash;
 
 use super::Store;
@@ -14,12 +14,6 @@ use super::Store;
 /// The number of pins on each blob. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pins(Arc<Mutex<BTreeMap<BlobHash, usize>>>);
-
-impl Pins {
-    fn counts(&self) -> MutexGuard<'_, BTreeMap<BlobHash, usize>> {
-        self.0.lock()
-    }
-}
 
 /// Keeps a blob from being deleted. Hold it until the local catalogue has the record that refers to
 /// the blob.
@@ -45,7 +39,7 @@ impl Pin {
 
 impl Drop for Pin {
     fn drop(&mut self) {
-        let mut counts = self.pins.counts();
+        let mut counts = self.pins.0.lock();
         let count = counts.remove(&self.hash).unwrap_or_default();
         if count > 1 {
             counts.insert(self.hash, count - 1);
@@ -58,12 +52,12 @@ impl Store {
     /// this first, and returns the pin.
     pub(in crate::blob) fn pin(&self, hash: BlobHash) -> Pin {
         let pins = self.pins.clone();
-        *pins.counts().entry(hash).or_default() += 1;
+        *pins.0.lock().entry(hash).or_default() += 1;
         Pin { pins, hash }
     }
 
     /// Whether the blob is pinned, or is a frame list that a caller holds.
     pub fn is_in_use(&self, hash: &BlobHash) -> bool {
-        self.pins.counts().contains_key(hash) || self.frame_lists.is_in_use(hash)
+        self.pins.0.lock().contains_key(hash) || self.frame_lists.is_in_use(hash)
     }
 }
