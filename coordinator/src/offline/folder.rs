@@ -6,10 +6,11 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use catalog::upload::offline::{Item, ItemId};
+use parking_lot::Mutex;
 use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
@@ -151,7 +152,7 @@ impl Folder {
     }
 
     fn create(&self, folder: &Path) -> io::Result<()> {
-        let mut exists = self.exists.lock().expect("never poisoned");
+        let mut exists = self.exists.lock();
         if !*exists {
             durable::create_dir_all(folder, 0o700)?;
             // An earlier process may have stopped between creating the folder and syncing it.

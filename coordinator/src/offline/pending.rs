@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use catalog::Effect;
 use catalog::upload::offline::{Item, ItemId};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::{OwnedMutexGuard, watch};
@@ -132,36 +133,38 @@ impl Pending {
 
     /// All known items: this node's own, its copies, and those that other nodes have reported.
     pub fn items(&self) -> Vec<Arc<Item>> {
-        self.state().merged.values().cloned().collect()
+        self.0.state.lock().merged.values().cloned().collect()
     }
 
     /// The videos that have a pending file or proxy.
     pub fn videos(&self) -> BTreeSet<VideoId> {
-        let state = self.state();
+        let state = self.0.state.lock();
         state.merged.values().filter_map(|it| it.video()).collect()
     }
 
     /// The items that this node has accepted.
     pub fn own_items(&self) -> Vec<Arc<Item>> {
-        let state = self.state();
+        let state = self.0.state.lock();
         let own = state.stored.values().filter(|record| record.is_own);
         own.map(|record| Arc::clone(&record.item)).collect()
     }
 
     /// The items on this node's disk: its own and its copies.
     pub fn stored_items(&self) -> Vec<Arc<Item>> {
-        let state = self.state();
+        let state = self.0.state.lock();
         let stored = state.stored.values();
         stored.map(|record| Arc::clone(&record.item)).collect()
     }
 
     pub fn get(&self, id: ItemId) -> Option<Arc<Item>> {
-        self.state().merged.get(&id).cloned()
+        self.0.state.lock().merged.get(&id).cloned()
     }
 
     /// Whether this node has accepted the item. This stays true if the node's id changes.
     pub fn is_own(&self, id: ItemId) -> bool {
-        self.state()
+        self.0
+            .state
+            .lock()
             .stored
             .get(&id)
             .is_some_and(|record| record.is_own)
@@ -169,14 +172,14 @@ impl Pending {
 
     /// Whether the item is on this node's disk, as its own or as a copy.
     pub fn is_stored(&self, id: ItemId) -> bool {
-        self.state().stored.contains_key(&id)
+        self.0.state.lock().stored.contains_key(&id)
     }
 
     /// Whether a record on this node may need this original, which must then not be deleted. True
     /// for every original while a record is damaged, because its original is unknown.
     pub fn holds_blob(&self, blob: &BlobHash) -> bool {
         let first = (*blob, ItemId::File(VideoId::LEAST));
-        let next = self.state().blobs.range(first..).next().copied();
+        let next = self.0.state.lock().blobs.range(first..).next().copied();
         next.is_some_and(|(next, _)| next == *blob) || !self.0.damaged.is_empty()
     }
 
@@ -242,7 +245,7 @@ impl Pending {
         let items = items.into_iter().map(|item| (item.id(), Arc::new(item)));
         let items: BTreeMap<_, _> = items.collect();
         let mut ids: BTreeSet<ItemId> = items.keys().copied().collect();
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         let old = state.remote.insert(node, items);
         ids.extend(old.into_iter().flat_map(BTreeMap::into_keys));
         let changes: Vec<Change> = ids.into_iter().filter_map(|id| state.merge(id)).collect();
@@ -255,7 +258,7 @@ impl Pending {
     /// Returns a stored item, and rejects changes to it until [`Self::end_sync`].
     pub(super) async fn begin_sync(&self, id: ItemId) -> Option<Record> {
         let _lock = self.lock(id).await;
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         let record = state.stored.get(&id).cloned()?;
         state.syncing.insert(id);
         Some(record)
@@ -268,7 +271,7 @@ impl Pending {
         } else {
             Ok(())
         };
-        self.state().syncing.remove(&id);
+        self.0.state.lock().syncing.remove(&id);
         removed
     }
 
@@ -278,7 +281,7 @@ impl Pending {
 
     /// The items that have changed since the last call; `None` for those that are gone.
     pub(super) fn take_changed(&self) -> Vec<(ItemId, Option<Arc<Item>>)> {
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         let changed = std::mem::take(&mut state.changed).into_iter();
         changed
             .map(|id| (id, state.merged.get(&id).cloned()))
@@ -286,12 +289,12 @@ impl Pending {
     }
 
     pub(crate) fn disconnected_since(&self) -> Option<Timestamp> {
-        self.state().disconnected_since
+        self.0.state.lock().disconnected_since
     }
 
     /// Records the start or the end of an outage, in memory only.
     pub(crate) fn set_disconnected_since(&self, since: Option<Timestamp>) {
-        self.state().disconnected_since = since;
+        self.0.state.lock().disconnected_since = since;
         self.announce_all();
     }
 
@@ -322,7 +325,7 @@ impl Pending {
         id: ItemId,
     ) -> Result<(OwnedMutexGuard<()>, Option<Record>), Error> {
         let lock = self.lock(id).await;
-        let state = self.state();
+        let state = self.0.state.lock();
         if state.syncing.contains(&id) {
             return Err(Error::Syncing);
         }
@@ -336,7 +339,7 @@ impl Pending {
         item: Item,
         is_own: bool,
     ) -> Result<(), Error> {
-        if old.is_none() && self.state().stored.len() >= ITEMS_MAX {
+        if old.is_none() && self.0.state.lock().stored.len() >= ITEMS_MAX {
             return Err(Error::Full);
         }
         let (id, item) = (item.id(), Arc::new(item));
@@ -358,7 +361,7 @@ impl Pending {
         let pending = self.clone();
         blocking(move || {
             pending.0.folder.set(id, record.as_ref())?;
-            let change = pending.state().store(id, record);
+            let change = pending.0.state.lock().store(id, record);
             pending.announce(change.as_slice());
             drop(lock);
             Ok(())
@@ -404,9 +407,5 @@ impl Pending {
             effects.extend(generation.map(Effect::GenerationChanged));
         }
         self.0.replica.announce(effects);
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().expect("never poisoned")
     }
 }

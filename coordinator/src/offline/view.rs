@@ -4,10 +4,11 @@
 //! change, so the view is built once and then updated item by item.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::upload::offline::{Item, ItemId};
+use parking_lot::{RwLock, RwLockReadGuard};
 use protocol::id::NodeId;
 
 use crate::raft::Handle;
@@ -53,7 +54,7 @@ impl View {
         let replica = handle.replica();
         replica.check_not_reading();
         if !self.cache().is_current(handle) {
-            self.0.write().expect("never poisoned").update(handle);
+            self.0.write().update(handle);
         }
         let cache = self.cache();
         let sessions = match &cache.content {
@@ -80,7 +81,7 @@ impl View {
     }
 
     fn cache(&self) -> RwLockReadGuard<'_, Cache> {
-        self.0.read().expect("never poisoned")
+        self.0.read()
     }
 }
 

@@ -182,7 +182,7 @@ impl Backup {
         Ok(())
     }
 
-    /// Applies the entries of a [migration](super::migration).
+    /// Applies the entries of a [migration](super::format_level::migration).
     fn migrate(&mut self) -> Result<(), OpenError> {
         let catalog = &mut self.catalog;
         while catalog.level() < FormatLevel::PREVIOUS {

@@ -9,9 +9,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Mutex, MutexGuard};
 
 use catalog::deletion::{GAP_FROM, Gap};
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -80,7 +80,7 @@ impl Clocks {
     /// Records that the clock of `node` currently reads `at`.
     pub(super) fn hear(&self, node: NodeId, at: Timestamp) {
         if node != self.me {
-            self.state().heard.insert(node, at - self.uptime());
+            self.state.lock().heard.insert(node, at - self.uptime());
         }
     }
 
@@ -91,7 +91,7 @@ impl Clocks {
     /// goes back and never stops.
     pub(super) fn now(&self, voters: &BTreeSet<NodeId>, newest: Timestamp) -> Timestamp {
         let uptime = self.uptime();
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let newest = newest - uptime;
         let mut latest = state.latest.map_or(newest, |latest| latest.max(newest));
 
@@ -126,7 +126,7 @@ impl Clocks {
     /// `gap` end without a jump of the clocks.
     pub(super) fn confirms(&self, gap: Gap, now: Timestamp) -> bool {
         let uptime = self.uptime();
-        let state = self.state();
+        let state = self.state.lock();
         let started_at = now - uptime;
         let agrees = |reading: &Timestamp| apart(*reading, started_at) <= TOLERANCE;
 
@@ -141,7 +141,7 @@ impl Clocks {
     /// clocks are known.
     pub(super) fn time_of_day(&self, voters: &BTreeSet<NodeId>) -> Timestamp {
         let uptime = self.uptime();
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if let Some(agreed) = self.majority_time(&state, voters, self.own(uptime)) {
             state.agreed = Some(agreed);
         }
@@ -150,7 +150,7 @@ impl Clocks {
 
     /// Returns the skew of this machine's clock against the voters, if it exceeds the tolerance.
     pub(super) fn off(&self, voters: &BTreeSet<NodeId>) -> Option<ClockSkew> {
-        let state = self.state();
+        let state = self.state.lock();
         let own = self.own(self.uptime());
         let off = |other: Timestamp, is_outvoted| ClockSkew {
             by: apart(own, other),
@@ -167,7 +167,7 @@ impl Clocks {
 
     /// Whether a majority of the voters agrees with this machine's clock.
     pub(super) fn is_confirmed(&self, voters: &BTreeSet<NodeId>) -> bool {
-        let state = self.state();
+        let state = self.state.lock();
         let own = self.own(self.uptime());
         let time = self.majority_time(&state, voters, own);
         time.is_some_and(|time| apart(time, own) <= TOLERANCE)
@@ -176,7 +176,7 @@ impl Clocks {
     /// Whether the clock of another node agrees with a majority of the voters; `None` if that is
     /// unknown.
     pub(super) fn is_correct(&self, voters: &BTreeSet<NodeId>, node: NodeId) -> Option<bool> {
-        let state = self.state();
+        let state = self.state.lock();
         let time = self.majority_time(&state, voters, self.own(self.uptime()))?;
         Some(apart(time, *state.heard.get(&node)?) <= TOLERANCE)
     }
@@ -205,10 +205,6 @@ impl Clocks {
     fn uptime(&self) -> Span {
         let passed_ms = self.began.elapsed().as_millis();
         Span::from_millis(u64::try_from(passed_ms).unwrap_or(u64::MAX))
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("never poisoned")
     }
 }
 

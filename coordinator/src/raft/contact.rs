@@ -2,11 +2,12 @@
 //!
 //! The check is needed because openraft keeps reporting a dead leader until another is elected.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::cluster::node::Role;
+use parking_lot::Mutex;
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
@@ -46,20 +47,16 @@ impl Contact {
     /// Whether this node had contact with a majority and has lost it. An ordinary change of leader
     /// doesn't count, because it only delays proposals.
     pub(super) fn is_lost(&self) -> bool {
-        let answered = self.state().answered;
+        let answered = self.0.lock().answered;
         answered.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
     }
 
     /// Records that a majority has confirmed `index` for a check started at `sent_at`.
     fn record_ack(&self, sent_at: Instant, index: u64, applied: Option<u64>) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.answered = Some(sent_at);
         let begins_at = *state.begins_at.get_or_insert(index);
         state.has_caught_up |= applied >= Some(begins_at);
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().expect("never poisoned")
     }
 }
 
@@ -73,7 +70,7 @@ impl Handle {
         let Some(consensus) = self.consensus() else {
             return !self.is_disconnected();
         };
-        let answered = consensus.contact.state().answered;
+        let answered = consensus.contact.0.lock().answered;
         answered.is_some_and(|at| at.elapsed() < LEADER_WITHIN)
     }
 
@@ -84,7 +81,7 @@ impl Handle {
             return self.pending().disconnected_since().is_some();
         };
         let last = {
-            let state = consensus.contact.state();
+            let state = consensus.contact.0.lock();
             state.answered.or(state.began)
         };
         last.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
@@ -118,7 +115,7 @@ impl Handle {
         if let Some(since) = self.pending().disconnected_since() {
             return since;
         }
-        let answered = self.consensus().and_then(|it| it.contact.state().answered);
+        let answered = self.consensus().and_then(|it| it.contact.0.lock().answered);
         let Some(answered) = answered else {
             return self.replica().read(Catalog::at);
         };
@@ -147,7 +144,7 @@ impl Handle {
     /// Whether this node started so recently that it may not have found a running leader yet.
     pub fn has_just_started(&self) -> bool {
         self.consensus().is_some_and(|consensus| {
-            let began = consensus.contact.state().began;
+            let began = consensus.contact.0.lock().began;
             began.is_none_or(|at| at.elapsed() < Duration::from_secs(30))
         })
     }
@@ -165,7 +162,7 @@ impl Handle {
             return Duration::from_millis(span.map_or(0, Span::as_millis));
         };
         let (answered, began) = {
-            let state = consensus.contact.state();
+            let state = consensus.contact.0.lock();
             (state.answered, state.began)
         };
         if let Some(answered) = answered {
@@ -186,7 +183,7 @@ impl Handle {
             return remote.has_heard();
         }
         self.consensus()
-            .is_none_or(|consensus| consensus.contact.state().has_caught_up)
+            .is_none_or(|consensus| consensus.contact.0.lock().has_caught_up)
     }
 
     /// Whether the replica may lack changes from before this node started, and can be expected to
@@ -194,7 +191,7 @@ impl Handle {
     pub fn is_catching_up(&self) -> bool {
         let began_in_outage = self
             .consensus()
-            .is_some_and(|it| it.contact.state().began_in_outage);
+            .is_some_and(|it| it.contact.0.lock().began_in_outage);
         let is_outage = self.is_disconnected() && (began_in_outage || !self.has_just_started());
         !self.has_caught_up() && !is_outage
     }
@@ -208,8 +205,8 @@ impl Handle {
             network: Arc::clone(&consensus.network),
         };
         let began_in_outage = self.pending().disconnected_since().is_some();
-        consensus.contact.state().began_in_outage = began_in_outage;
-        consensus.contact.state().began = Some(Instant::now());
+        consensus.contact.0.lock().began_in_outage = began_in_outage;
+        consensus.contact.0.lock().began = Some(Instant::now());
         loop {
             let sent_at = Instant::now();
             let answer = timeout(ANSWER_WITHIN, reading.index()).await;

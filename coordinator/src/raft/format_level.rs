@@ -5,8 +5,10 @@
 //! fails in between, a node never finds a log entry that its version can't read.
 //!
 //! Offline workers and pool workers are left out. One that is too old stops with an error when it
-//! sees the new format level. A [migration](super::migration) leaves out every offline node, because
+//! sees the new format level. A [migration] leaves out every offline node, because
 //! nothing runs until it is done, and a version that is too old for it can't connect.
+
+pub(super) mod migration;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -93,11 +95,7 @@ impl Handle {
         })
     }
 
-    pub(super) async fn propose_level(
-        &self,
-        to: FormatLevel,
-        nodes: BTreeSet<NodeId>,
-    ) -> Result<(), Error> {
+    async fn propose_level(&self, to: FormatLevel, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
         let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
         self.commit(Caller::Node, raise).await.map(drop)
     }

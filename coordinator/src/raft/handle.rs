@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bincode::Encode;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::format_level::{FormatLevel, FormatLevels};
@@ -163,7 +164,7 @@ pub(super) enum Threads {
 impl Threads {
     fn stop(&self) {
         if let Self::Own(runtime) = self
-            && let Some(runtime) = runtime.lock().expect("never poisoned").take()
+            && let Some(runtime) = runtime.lock().take()
         {
             runtime.shutdown_background();
         }
@@ -174,7 +175,7 @@ impl Threads {
             Self::Here => None,
             Self::Lent(threads) => Some(threads.clone()),
             Self::Own(runtime) => {
-                let runtime = runtime.lock().expect("never poisoned");
+                let runtime = runtime.lock();
                 runtime.as_ref().map(|runtime| runtime.handle().clone())
             }
         }
@@ -273,7 +274,7 @@ impl Handle {
     }
 
     pub(super) fn reported_exclusion(&self) -> MutexGuard<'_, Option<Exclusion>> {
-        self.inner.exclusion.lock().expect("never poisoned")
+        self.inner.exclusion.lock()
     }
 
     pub(super) fn is_in_memory(&self) -> bool {
@@ -437,7 +438,7 @@ impl Handle {
     }
 
     fn apply_in_memory(&self, memory: &Memory, request: Request) -> Result<Reply, Error> {
-        let mut last = memory.last.lock().expect("apply never panics");
+        let mut last = memory.last.lock();
         *last += 1;
         let at = (memory.clock)().max(self.replica().read(Catalog::at));
         let mut replies = self.inner.replica.apply(*last, at, vec![request]);
@@ -469,7 +470,7 @@ impl Handle {
     /// only the leader contacts all members, and workers without a replica are not members.
     pub fn set_offline(&self, mut nodes: BTreeSet<NodeId>) {
         nodes.remove(&self.inner.node);
-        let mut offline = self.inner.offline.lock().expect("never poisoned");
+        let mut offline = self.inner.offline.lock();
         if *offline != nodes {
             *offline = nodes;
             drop(offline);
@@ -491,7 +492,7 @@ impl Handle {
 
     /// The nodes that are offline. Where Raft knows whether a member responds, that decides.
     pub(crate) fn offline(&self, members: &[Member]) -> BTreeSet<NodeId> {
-        let mut offline = self.inner.offline.lock().expect("never poisoned").clone();
+        let mut offline = self.inner.offline.lock().clone();
         for member in members {
             match member.answers {
                 Some(true) => offline.remove(&member.node),

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 
 use catalog::request_dedup::{RequestId, SessionId};
@@ -48,7 +48,7 @@ impl RequestIds {
     }
 
     pub(super) fn open(&self) -> Open<'_> {
-        let mut numbers = self.numbers.lock().expect("never poisoned");
+        let mut numbers = self.numbers.lock();
         let number = numbers.next;
         numbers.next += 1;
         numbers.open.insert(number);
@@ -66,7 +66,7 @@ impl RequestIds {
 
 impl Drop for Open<'_> {
     fn drop(&mut self) {
-        let mut numbers = self.asking.numbers.lock().expect("never poisoned");
+        let mut numbers = self.asking.numbers.lock();
         numbers.open.remove(&self.id.number);
     }
 }

@@ -94,7 +94,7 @@ pub(super) async fn lead(
         return Err(refused(format!("not possible yet: {why}")));
     }
     {
-        let mut last = consensus.last_restart.lock().expect("never poisoned");
+        let mut last = consensus.last_restart.lock();
         if last.is_some_and(|at| at.elapsed() < GONE_AFTER) {
             return Err(refused(
                 "in progress on another node; try again when it is back".to_owned(),

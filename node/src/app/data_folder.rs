@@ -109,7 +109,7 @@ impl DataFolder {
         if self.level()? < level {
             write(&self.path, level)?;
         }
-        if level > FormatLevel::FIRST && !self.path.join(LOCK).is_dir() {
+        if !self.path.join(LOCK).is_dir() {
             locks.push(crate::legacy::lock_out_first_level(&self.path)?);
         }
         Ok(())
@@ -249,7 +249,6 @@ mod tests {
     fn a_folder_of_the_first_level_stays_open_to_its_program() {
         let dir = tempfile::tempdir().unwrap();
         let folder = DataFolder::open(dir.path()).unwrap();
-        folder.support(FormatLevel::FIRST).unwrap();
         drop(folder);
         assert!(opens_at_first_level(dir.path()));
         assert!(!dir.path().join(FORMAT).exists());

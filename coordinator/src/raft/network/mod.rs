@@ -13,7 +13,7 @@ use std::fs::File;
 use std::future::Future;
 use std::io::{self, Seek as _};
 use std::os::unix::fs::FileExt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
@@ -26,6 +26,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend};
+use parking_lot::Mutex;
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::codec;
 use protocol::id::{BlobHash, NodeId};
@@ -171,7 +172,7 @@ impl Acked {
             last,
             committed,
         };
-        let mut acked = self.0.lock().expect("never poisoned");
+        let mut acked = self.0.lock();
         let known = acked.entry(peer).or_insert(new);
         known.committed = known.committed.max(committed);
         if known.vote != new.vote || known.last < last {
@@ -181,7 +182,7 @@ impl Acked {
 
     /// If `peer` must have entry `index`, returns the index up to which it has acknowledged the log.
     fn covering(&self, peer: u64, index: u64, vote: record::Vote) -> Option<u64> {
-        let acked = self.0.lock().expect("never poisoned");
+        let acked = self.0.lock();
         let known = acked.get(&peer)?;
         let last = if known.vote == vote { known.last } else { 0 };
         let promised = last.max(known.committed);
@@ -205,7 +206,7 @@ impl Links {
         tokio::spawn(async move {
             while metrics.changed().await.is_ok() {
                 let members = Arc::clone(&metrics.borrow_watched().membership_config);
-                let mut acked = acked.0.lock().expect("never poisoned");
+                let mut acked = acked.0.lock();
                 acked.retain(|peer, _| members.membership().get_node(peer).is_some());
             }
         });

@@ -6,10 +6,10 @@
 //! all known voters are offline, and the second while the new voter lacks the key.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use parking_lot::Mutex;
 use protocol::cluster::raft::{Answer, Kind};
 use protocol::id::NodeId;
 use tokio::time::Instant;
@@ -34,13 +34,13 @@ pub(crate) struct VerifiedVoters {
 
 impl VerifiedVoters {
     fn contains(&self, node: NodeId) -> bool {
-        let verified_at = self.verified_at.lock().expect("never poisoned");
+        let verified_at = self.verified_at.lock();
         let at = verified_at.get(&node);
         at.is_some_and(|at| at.elapsed() < VALID_FOR)
     }
 
     fn insert(&self, node: NodeId) {
-        let mut verified_at = self.verified_at.lock().expect("never poisoned");
+        let mut verified_at = self.verified_at.lock();
         verified_at.insert(node, Instant::now());
     }
 }

@@ -7,11 +7,12 @@ use std::fmt::{self, Debug};
 use std::io;
 use std::ops::RangeBounds;
 use std::path::Path;
-use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use protocol::codec;
 use protocol::id::{ClusterId, NodeId};
 use tokio::sync::oneshot;
@@ -165,11 +166,11 @@ impl LogStore {
     }
 
     fn window(&self) -> RwLockReadGuard<'_, Window> {
-        self.inner.window.read().expect("no writer panics")
+        self.inner.window.read()
     }
 
     fn window_mut(&self) -> RwLockWriteGuard<'_, Window> {
-        self.inner.window.write().expect("no writer panics")
+        self.inner.window.write()
     }
 
     /// Sends an operation to the writer at once. The future completes when it is on disk.

@@ -9,10 +9,10 @@
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
 use bincode::{Decode, Encode};
+use parking_lot::Mutex;
 use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
@@ -119,7 +119,7 @@ impl Snapshots {
     /// The last entry that can be removed from the log on disk; `None` if all are needed. Entries
     /// after the second-newest snapshot are kept, so that a damaged newest snapshot loses nothing.
     pub(crate) fn expendable(&self) -> Option<LogId> {
-        match self.kept.lock().expect("never poisoned").as_slice() {
+        match self.kept.lock().as_slice() {
             [.., older, _] => Some(older.last),
             _ => None,
         }
@@ -127,7 +127,7 @@ impl Snapshots {
 
     /// Opens the newest snapshot. Blocks.
     pub(crate) fn newest(&self) -> io::Result<Option<(SnapshotMeta, SnapshotFile)>> {
-        let newest = self.kept.lock().expect("never poisoned").last().cloned();
+        let newest = self.kept.lock().last().cloned();
         let Some(newest) = newest else {
             return Ok(None);
         };
@@ -181,7 +181,7 @@ impl Snapshots {
     /// Prepares to receive a snapshot of `size_bytes`, and returns how many bytes of it are already
     /// here. Removes the remains of other transfers. Blocks.
     pub(crate) fn begin_incoming(&self, hash: &BlobHash, size_bytes: u64) -> io::Result<u64> {
-        let _one = self.receiving.lock().expect("never poisoned");
+        let _one = self.receiving.lock();
         let path = self.incoming(hash);
         for entry in fs::read_dir(&self.dir)? {
             let other = entry?.path();
@@ -206,7 +206,7 @@ impl Snapshots {
         offset: u64,
         bytes: &[u8],
     ) -> io::Result<u64> {
-        let _one = self.receiving.lock().expect("never poisoned");
+        let _one = self.receiving.lock();
         let mut file = File::options().append(true).open(self.incoming(hash))?;
         let held = file.metadata()?.len();
         if held != offset {
@@ -218,7 +218,7 @@ impl Snapshots {
 
     fn adopt(&self, beside: &Path, path: &Path, meta: &SnapshotMeta) -> io::Result<()> {
         durable::rename(beside, path)?;
-        let mut kept = self.kept.lock().expect("never poisoned");
+        let mut kept = self.kept.lock();
         kept.retain(|other| other.path != path);
         kept.push(Kept {
             last: meta.last_log_id.unwrap_or_else(before_first_entry),
@@ -230,7 +230,7 @@ impl Snapshots {
     }
 
     fn keep_newest(&self, count: usize) {
-        let mut kept = self.kept.lock().expect("never poisoned");
+        let mut kept = self.kept.lock();
         let surplus = kept.len().saturating_sub(count);
         for old in kept.drain(..surplus) {
             // Not fatal: a file that cannot be removed only takes up space.

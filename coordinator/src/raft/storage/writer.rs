@@ -5,10 +5,10 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::Mutex;
 use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 use std::thread::JoinHandle;
 
+use parking_lot::Mutex;
 use tokio::sync::mpsc as tasks;
 use tracing::error;
 
@@ -114,7 +114,7 @@ impl Writer {
 
     /// Queues `op`. If the writer has stopped, its `done` receives an error.
     pub(crate) fn send(&self, op: Op) {
-        let queue = self.queue.lock().expect("never poisoned").clone();
+        let queue = self.queue.lock().clone();
         let op = match queue {
             Some(queue) => match queue.send(op) {
                 Ok(()) => return,
@@ -129,9 +129,9 @@ impl Writer {
 
     /// Writes queued operations and releases the folder. Blocks.
     pub(crate) fn close(&self) {
-        self.queue.lock().expect("never poisoned").take();
+        self.queue.lock().take();
         // Locked until the thread has ended, so that concurrent callers wait for it too.
-        let mut thread = self.thread.lock().expect("never poisoned");
+        let mut thread = self.thread.lock();
         if let Some(Err(_)) = thread.take().map(JoinHandle::join) {
             error!("the log's thread panicked");
         }

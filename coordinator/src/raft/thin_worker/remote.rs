@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
@@ -14,6 +14,7 @@ use catalog::cluster::node::{Instance, Node, Role};
 use catalog::snapshot::Record;
 use catalog::{Catalog, Rejection, Reply};
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
@@ -88,7 +89,7 @@ struct State {
     awaited: u64,
     /// The cluster's format level, if it is too new for this binary.
     unsupported_level: Option<FormatLevel>,
-    /// Whether the cluster has sent a catalogue that needs a [migration](crate::raft::migration).
+    /// Whether the cluster has sent a catalogue that needs a migration.
     has_seen_old_level: bool,
 }
 
@@ -124,26 +125,22 @@ impl Remote {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("never poisoned")
-    }
-
     pub(crate) fn leader(&self) -> Option<NodeId> {
         *self.leader.borrow()
     }
 
     /// The time since the last complete update from the cluster, or since start-up.
     pub(crate) fn silent_for(&self) -> Duration {
-        let state = self.state();
+        let state = self.state.lock();
         state.answered.unwrap_or(state.began).elapsed()
     }
 
     pub(crate) fn has_heard(&self) -> bool {
-        self.state().answered.is_some()
+        self.state.lock().answered.is_some()
     }
 
     pub(super) fn unsupported_level(&self) -> Option<FormatLevel> {
-        self.state().unsupported_level
+        self.state.lock().unsupported_level
     }
 
     /// Long-polls the cluster and keeps `replica` up to date. Never returns.
@@ -162,7 +159,7 @@ impl Remote {
                 has: has.clone(),
                 leader: self.leader(),
                 index: *replica.changes().borrow(),
-                awaited: self.state().awaited,
+                awaited: self.state.lock().awaited,
             };
             let within = LONG_POLL_TIMEOUT + LATE_MAX;
             let request = ask(&*self.network, peer, Kind::OwnWork, &question, within);
@@ -185,7 +182,7 @@ impl Remote {
                     }
                     Err(error) => {
                         if let codec::Error::Newer { found } = error {
-                            self.state().unsupported_level = Some(found);
+                            self.state.lock().unsupported_level = Some(found);
                         }
                         error.to_string()
                     }
@@ -221,7 +218,7 @@ impl Remote {
         };
         let catalog = Catalog::from_records(all).with_time(news.at);
         if catalog.level() < FormatLevel::PREVIOUS {
-            if !std::mem::replace(&mut self.state().has_seen_old_level, true) {
+            if !std::mem::replace(&mut self.state.lock().has_seen_old_level, true) {
                 warn!(
                     "this worker cannot start yet: the cluster's data is too old; upgrade its voters"
                 );
@@ -229,7 +226,7 @@ impl Remote {
             return Ok(news.records);
         }
 
-        self.state().answered = Some(Instant::now());
+        self.state.lock().answered = Some(Instant::now());
         self.leader.send_if_modified(|known| {
             let is_new = *known != news.leader;
             *known = news.leader;
@@ -377,7 +374,7 @@ impl Remote {
             return Ok(());
         }
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             state.awaited = state.awaited.max(index);
         }
         self.hurry.notify_one();

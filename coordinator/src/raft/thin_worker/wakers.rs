@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::sync::{Mutex, MutexGuard};
 
 use catalog::Effect;
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 use tokio::sync::{broadcast, watch};
 
@@ -46,7 +46,7 @@ impl Wakers {
     }
 
     pub(super) fn register(&self, node: NodeId) -> Registration<'_> {
-        let mut all = self.polls();
+        let mut all = self.polls.lock();
         let polls = all.entry(node).or_insert_with(|| Polls {
             count: 0,
             wake: watch::channel(()).0,
@@ -79,19 +79,15 @@ impl Wakers {
     }
 
     fn wake(&self, node: NodeId) {
-        if let Some(polls) = self.polls().get(&node) {
+        if let Some(polls) = self.polls.lock().get(&node) {
             polls.wake.send_replace(());
         }
-    }
-
-    fn polls(&self) -> MutexGuard<'_, BTreeMap<NodeId, Polls>> {
-        self.polls.lock().expect("never poisoned")
     }
 }
 
 impl Drop for Registration<'_> {
     fn drop(&mut self) {
-        let mut all = self.wakers.polls();
+        let mut all = self.wakers.polls.lock();
         if let Some(polls) = all.get_mut(&self.node) {
             polls.count -= 1;
             if polls.count == 0 {
@@ -114,6 +110,6 @@ mod tests {
         assert!(new.woken.has_changed().unwrap());
         assert!(!other.woken.has_changed().unwrap());
         drop((new, other));
-        assert!(wakers.polls().is_empty());
+        assert!(wakers.polls.lock().is_empty());
     }
 }

@@ -208,7 +208,8 @@ fn a_cluster_that_has_shrunk_below_its_copies_says_so() {
 
 #[test]
 fn a_drain_waits_for_the_required_copies_that_other_nodes_can_have() {
-    let mut studio = Studio::new();
+    let mut studio = Studio::at(FormatLevel::PREVIOUS);
+    studio.report_ca_key(3);
     studio.copy(2);
     let waiting = studio.removal(2, &[1, 2, 3]);
     assert!(waiting.is_pending && !waiting.is_safe);
@@ -236,14 +237,9 @@ fn the_last_node_of_a_required_site_finishes_draining_with_a_warning() {
 
 #[test]
 fn the_last_holder_of_the_ca_key_can_only_be_removed_as_lost() {
-    let [older, mut studio] = [FormatLevel::THIRD, FormatLevel::FOURTH].map(|level| {
-        let mut studio = Studio::at(level);
-        studio.copy(2);
-        studio.copy(3);
-        studio
-    });
-    let unknown = older.removal(1, &[1, 2, 3]);
-    assert!(!unknown.has_only_ca_key && !unknown.is_pending && !unknown.is_safe);
+    let mut studio = Studio::at(FormatLevel::PREVIOUS);
+    studio.copy(2);
+    studio.copy(3);
     let last = studio.removal(1, &[1, 2, 3]);
     assert!(last.has_only_ca_key && last.is_pending && !last.is_safe);
     assert!(studio.remove(1).unwrap_err().to_string().contains("CA key"));

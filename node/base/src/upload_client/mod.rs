@@ -14,14 +14,13 @@ use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
-use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
+use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{
-    ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
-    PROOF_LABEL, Put, QueryStatus, Refused, Request,
+    ANSWER_MAX, Answer, CHUNK_SIZE, Finish, Known, NodeUploadStatus, Open, Opened, PROOF_LABEL,
+    Put, QueryStatus, Refused, Request,
 };
 use quinn::Connection;
 use tokio::task::JoinSet;
@@ -196,27 +195,6 @@ pub async fn known(
             was_sent: false,
         })),
         Answer::Unknown => Ok(None),
-        _ => Err(Error::Protocol),
-    }
-}
-
-/// Registers an empty file of a card.
-///
-/// # Errors
-/// The connection breaks, or the node refuses.
-pub async fn file_empty(
-    connection: &Connection,
-    location: CardLocation,
-    secret: Option<Secret>,
-    project: Option<ProjectId>,
-) -> Result<(), Error> {
-    let empty = Empty {
-        location,
-        secret,
-        project,
-    };
-    match ask(connection, &Request::Empty(empty)).await? {
-        Answer::Filed => Ok(()),
         _ => Err(Error::Protocol),
     }
 }

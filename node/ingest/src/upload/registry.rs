@@ -390,7 +390,7 @@ impl Handle {
         let handle = self.clone();
         let removed = blocking(move || {
             if let Some(key) = key {
-                let _moving = handle.moving();
+                let _moving = handle.inner.moving.lock();
                 handle.inner.spool.unlink_key(&key, upload)?;
             }
             Ok::<_, Error>(handle.inner.spool.remove(upload))

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use node_base::test_overrides::shares_machine;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use worker::cpu_wait::{CORES, Meter, Usage};
 
 /// The highest niceness while the priority is raised. A thread then gets a third as much CPU time
@@ -60,16 +60,16 @@ struct History {
 
 /// Whether other programs have recently slowed a worker down.
 pub(crate) fn is_cpu_busy() -> bool {
-    !shares_machine() && machine().busy_at.is_some_and(|at| at.elapsed() < BUSY_FOR)
+    !shares_machine()
+        && MACHINE
+            .lock()
+            .busy_at
+            .is_some_and(|at| at.elapsed() < BUSY_FOR)
 }
 
 /// The niceness of a new worker that would normally get `nice`.
 pub(super) fn niceness(nice: i32) -> i32 {
-    machine().niceness(nice)
-}
-
-fn machine() -> MutexGuard<'static, Machine> {
-    MACHINE.lock()
+    MACHINE.lock().niceness(nice)
 }
 
 impl Monitor {
@@ -89,7 +89,7 @@ impl Monitor {
     pub(super) fn sample(&mut self) -> (Duration, bool) {
         let usage = self.meter.sample();
         self.history.add(usage);
-        let mut machine = machine();
+        let mut machine = MACHINE.lock();
         machine.add_load(usage.used);
         (usage.lost, machine.judge(&self.history, self.nice))
     }
@@ -97,7 +97,7 @@ impl Monitor {
     /// Counts the rest of the worker's CPU time towards the node's own load.
     pub(super) fn finish(mut self) {
         let used = self.meter.take_used();
-        machine().add_load(used);
+        MACHINE.lock().add_load(used);
     }
 }
 

@@ -12,7 +12,7 @@ use node_base::runtime::try_blocking;
 use node_storage::blob;
 use node_storage::origin;
 use node_storage::sequence;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::{BlobHash, GenerationId, JobId};
@@ -113,10 +113,6 @@ impl AttemptContext {
     /// Milliseconds since the runner started.
     pub(super) fn now_ms(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    pub(super) fn speeds(&self) -> MutexGuard<'_, Speeds> {
-        self.speeds.lock()
     }
 
     /// Runs `attempt`. Removes its scratch folder in any case.

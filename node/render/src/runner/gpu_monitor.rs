@@ -56,7 +56,7 @@ impl Service {
         if has_changed {
             self.abilities.send_replace(current);
         }
-        let throughputs = self.context.speeds().report(now_ms);
+        let throughputs = self.context.speeds.lock().report(now_ms);
         self.options.status.gpus.send_replace(gpus);
         self.options.status.throughputs.send_replace(throughputs);
         let is_cpu_busy = process::is_cpu_busy();

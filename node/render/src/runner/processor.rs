@@ -58,7 +58,9 @@ impl AttemptContext {
             && !pauses.has_changed().unwrap_or(false)
         {
             let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-            self.speeds().record(workload, processor, ms, self.now_ms());
+            self.speeds
+                .lock()
+                .record(workload, processor, ms, self.now_ms());
         }
         outcome
     }

@@ -8,7 +8,7 @@
 # @seconds 70
 # @covers tests/released protocol/src/format_level.rs protocol/src/legacy crates/catalog/src/legacy
 # @covers crates/catalog/src/snapshot.rs crates/catalog/src/index coordinator/src/legacy
-# @covers coordinator/src/raft/format_level.rs coordinator/src/raft/migration.rs crates/catalog/src/lib.rs
+# @covers coordinator/src/raft/format_level.rs coordinator/src/raft/format_level/migration.rs crates/catalog/src/lib.rs
 # @covers node/src/backups node/ingest/src/upload/spool node/storage/src/offline coordinator/src/offline
 # @covers node/storage/src/archive/manifest node/api/src/storage/import.rs crates/catalog/src/archive/import.rs
 set -euo pipefail

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use bytesize::ByteSize;
 use protocol::cluster::alert::{Alert, Condition};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
@@ -53,7 +54,10 @@ impl Definition {
         let mut summary = self
             .summary
             .replace("{{ $value }}", &condition.value.to_string())
-            .replace("{{ $value | humanize }}B", &size(condition.value));
+            .replace(
+                "{{ $value | humanize }}B",
+                &ByteSize(condition.value).display().si().to_string(),
+            );
         for label in ["instance", "worker", "subject"] {
             let placeholder = ["{{ $labels.", label, " }}"].concat();
             summary = summary.replace(&placeholder, &condition.subject);
@@ -74,14 +78,4 @@ impl Definition {
             since,
         }
     }
-}
-
-/// Formats bytes in units of 1000, with one decimal.
-fn size(bytes: u64) -> String {
-    let (tenths, unit) = match bytes {
-        ..1_000_000_000 => (bytes.div_ceil(100_000), "MB"),
-        1_000_000_000..1_000_000_000_000 => (bytes / 100_000_000, "GB"),
-        _ => (bytes / 100_000_000_000, "TB"),
-    };
-    format!("{}.{} {unit}", tenths / 10, tenths % 10)
 }

@@ -74,12 +74,12 @@ async fn a_filling_disk_raises_one_alert_at_a_time() {
         (disk(3000, 100_000), None),
         (
             disk(1500, 100_000),
-            Some("low on disk space, with 1.4 TB left"),
+            Some("low on disk space, with 1.5 TB left"),
         ),
         (disk(10, 252), Some("only 9.0 GB")),
         (disk(1, 8), Some("refuses uploads")),
         (limited(2_500_000), None),
-        (limited(8_700_000), Some("only 0.3 MB")),
+        (limited(8_700_000), Some("only 300.0 kB")),
         (limited(9_000_000), Some("refuses uploads")),
     ] {
         report.at = node_base::runtime::now();
@@ -134,7 +134,7 @@ async fn a_copy_says_that_it_is_waiting_for_space() {
     let (video, _) = node.ready().await;
     assert!(alerts(&mut node, disk(42, 252), "copies").await.is_empty());
     let found = alerts(&mut node, disk(1, 252), "copies").await;
-    assert_eq!(found, ["0.1 MB of copies are waiting for disk space."]);
+    assert_eq!(found, ["10 B of copies are waiting for disk space."]);
     let video: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     let detail = video.original.unwrap().detail;
     assert!(

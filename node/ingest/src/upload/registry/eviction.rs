@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use parking_lot::MutexGuard;
 use protocol::id::UploadId;
 use tracing::warn;
 
@@ -28,7 +27,7 @@ impl Handle {
         }
 
         for (upload, key) in &settled {
-            let _moving = self.moving();
+            let _moving = self.inner.moving.lock();
             let key = key.filter(|key| self.inner.uploads.lock().by_key.get(key) == Some(upload));
             if let Some(key) = key {
                 self.inner.spool.link_key(&key, *upload)?;
@@ -42,7 +41,7 @@ impl Handle {
     }
 
     fn evict(&self, upload: UploadId) -> Result<(), Error> {
-        let _moving = self.moving();
+        let _moving = self.inner.moving.lock();
         let Some(entry) = self.take_unused(upload) else {
             return Ok(());
         };
@@ -68,7 +67,7 @@ impl Handle {
 
     /// Loads an evicted upload. Its key isn't indexed, because a newer upload can have it by now.
     pub(super) fn reload(&self, upload: UploadId) -> Option<Arc<ActiveUpload>> {
-        let _moving = self.moving();
+        let _moving = self.inner.moving.lock();
         if let Some(live) = self.find_loaded(upload) {
             return Some(live);
         }
@@ -81,10 +80,6 @@ impl Handle {
             .ok()??;
         let is_announced = !meta.shape.is_private();
         Some(self.insert_by_id(meta, session, folder, is_announced))
-    }
-
-    pub(super) fn moving(&self) -> MutexGuard<'_, ()> {
-        self.inner.moving.lock()
     }
 }
 

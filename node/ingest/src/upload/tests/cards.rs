@@ -46,11 +46,8 @@ async fn equal_files_of_a_card_have_separate_uploads() {
     let (one, other) = tokio::join!(send("A/INDEX.XML"), send("B/INDEX.XML"));
     assert_eq!(world.status(&one.unwrap()).unwrap().0, Status::Kept);
     assert_eq!(world.status(&other.unwrap()).unwrap().0, Status::Kept);
-    upload_client::file_empty(&connection, location("LAST.TXT"), None, None)
-        .await
-        .unwrap();
-    let refused = upload_client::file_empty(&connection, location("../LAST.TXT"), None, None).await;
-    assert!(matches!(refused, Err(upload_client::Error::Refused(_))));
+    assert!(file_empty(&connection, location("LAST.TXT")).await);
+    assert!(!file_empty(&connection, location("../LAST.TXT")).await);
 
     // A file that the cluster already has is not sent, but is still registered on its card.
     let source = Source::open_of_card(&path, Some(location("C/INDEX.XML"))).unwrap();
@@ -222,8 +219,7 @@ async fn a_sidecar_file_that_has_become_empty_is_replaced() {
     let before = files_of(&world, card);
     let connection = node.connect().await;
     for path in ["C1.MP4", "C1.XML"] {
-        let empty = upload_client::file_empty(&connection, location(path), None, None).await;
-        empty.unwrap();
+        assert!(file_empty(&connection, location(path)).await);
     }
     assert_eq!(files_of(&world, card), before[..1]);
     let empty = world
@@ -243,9 +239,7 @@ async fn a_released_client_cannot_displace_a_recording() {
         upload_card(&node, &[("C1.MP4", content), ("C1.XML", content)], true).await;
         assert_eq!(files_of(&world, card), before);
     }
-    let empty =
-        upload_client::file_empty(&node.connect().await, location("C1.MP4"), None, None).await;
-    empty.unwrap();
+    assert!(file_empty(&node.connect().await, location("C1.MP4")).await);
     assert_eq!(files_of(&world, card), before);
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 3);
     node.stop().await;

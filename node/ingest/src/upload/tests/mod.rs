@@ -39,6 +39,29 @@ mod users;
 
 const CHUNK: u64 = CHUNK_SIZE as u64;
 
+/// Registers an empty file as the CLI of 0.4.0 does, and returns whether the node accepts it.
+async fn file_empty(
+    connection: &Connection,
+    location: protocol::upload::card::CardLocation,
+) -> bool {
+    use protocol::upload::{ANSWER_MAX, Answer, Empty, Request};
+    use transport::stream::{read_frame, write_frame_at};
+
+    let request = Request::Empty(Empty {
+        location,
+        secret: None,
+        project: None,
+    });
+    let limit = std::time::Duration::from_mins(1);
+    let (mut send, mut receive) = connection.open_bi().await.unwrap();
+    let written = write_frame_at(transport::level(connection), &mut send, &request, limit);
+    written.await.unwrap();
+    send.finish().unwrap();
+
+    let answer: Answer = read_frame(&mut receive, ANSWER_MAX, limit).await.unwrap();
+    matches!(answer, Answer::Filed)
+}
+
 /// State that outlives a node: its disk and the catalogue.
 struct World {
     dir: TempDir,

@@ -221,8 +221,7 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
     for (content, count) in [(None, 1), (Some(BlobHash::of(b"text")), 0), (None, 1)] {
         let mut location = location("EMPTY.TXT");
         location.expected = content;
-        let empty = upload_client::file_empty(&connection, location, None, None);
-        empty.await.unwrap();
+        assert!(file_empty(&connection, location).await);
         let empty = |all: &catalog::Catalog| all.cards().next().unwrap().empty.len();
         assert_eq!(node.handle.catalogue().read(empty), count);
     }

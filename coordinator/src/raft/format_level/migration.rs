@@ -17,13 +17,13 @@ use protocol::format_level::FormatLevel;
 use tokio::time::{Instant, timeout};
 use tracing::{info, warn};
 
-use super::backup::Backup;
-use super::batcher::check_running;
-use super::blocking::blocking;
-use super::error::Error;
-use super::format_level::promise;
-use super::handle::{Consensus, Handle};
-use super::membership;
+use super::promise;
+use crate::raft::backup::Backup;
+use crate::raft::batcher::check_running;
+use crate::raft::blocking::blocking;
+use crate::raft::error::Error;
+use crate::raft::handle::{Consensus, Handle};
+use crate::raft::membership;
 
 /// The backup from before a migration. It is kept with the snapshots, so it is private, and is
 /// deleted with the replica.
@@ -132,7 +132,7 @@ impl Handle {
     }
 
     /// If this node has just created its cluster, takes that to format level `level`.
-    pub(super) async fn start_cluster_at(&self, level: FormatLevel) -> Result<(), Error> {
+    pub(in crate::raft) async fn start_cluster_at(&self, level: FormatLevel) -> Result<(), Error> {
         let is_new = *self.changes().borrow() == 0 && self.is_leader();
         let Some(consensus) = self.consensus().filter(|_| is_new) else {
             return Ok(());
