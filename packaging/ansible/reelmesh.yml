@@ -110,7 +110,7 @@
 
     - name: Apply the configuration
       ansible.builtin.command:
-        argv: [reelmesh, apply, --to, "{{ node_url }}", "{{ config_dir }}/cluster.toml"]
+        argv: [reelmesh, apply, --server, "{{ node_url }}", "{{ config_dir }}/cluster.toml"]
       environment: "{{ node_environment }}"
       when: inventory_hostname == (groups.reelmesh_joined[0] if 'reelmesh_joined' in groups else reelmesh_init)
       register: applied

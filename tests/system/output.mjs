@@ -302,7 +302,7 @@ const againstNewer = async (line, body, headers = {}) => {
   let agent;
   const server = createServer((request, response) => {
     agent = request.headers["user-agent"];
-    response.writeHead(200, headers).end(body);
+    response.writeHead(200, { "reelmesh-version": "9.0.0", ...headers }).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const words = [...line.split(" "), "--server", `http://127.0.0.1:${server.address().port}`];

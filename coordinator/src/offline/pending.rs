@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use catalog::Effect;
 use catalog::upload::offline::{Item, ItemId};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::{OwnedMutexGuard, watch};

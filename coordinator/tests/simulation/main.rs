@@ -353,11 +353,14 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
             sleep(Duration::from_millis(200)).await;
         }
     };
-    if timeout(PATIENCE, raised).await.is_err() {
+    let outcome = timeout(PATIENCE, raised).await;
+    raiser.abort();
+    if outcome.is_err() {
+        // A majority may have stopped, so there may never be a leader to write to.
         let what = "all programs support the next level, and it does not begin";
         cluster.shared.violation(what.to_owned());
+        return;
     }
-    raiser.abort();
     write(cluster, &leader_of(cluster).await, 0, 7, history).await;
 }
 

@@ -64,7 +64,8 @@ fn add_subtitles(root: &Path, url: &str) {
         write(&file, &srt(text));
         done(&["upload", "--server", url, file.to_str().expect("UTF-8")]);
     }
-    let correct = "transcripts correct reel.mp4 --transcript reel.en.srt --at 0 --text fixed --to";
+    let correct =
+        "transcripts correct reel.mp4 --transcript reel.en.srt --at 0 --text fixed --server";
     done(&correct.split(' ').chain([url]).collect::<Vec<_>>());
 }
 
@@ -143,7 +144,7 @@ fn every_file_can_be_downloaded_extracted_and_restored() {
     assert_eq!(metadata["files"][0], "originals/Library/reel.mp4");
     assert!(read("out/ascmhl/ascmhl_chain.xml").contains("0001_library_"));
 
-    let revert = "transcripts correct reel.mp4 --transcript reel.en.srt --at 0 --revert --to";
+    let revert = "transcripts correct reel.mp4 --transcript reel.en.srt --at 0 --revert --server";
     done(&revert.split(' ').chain([url.as_str()]).collect::<Vec<_>>());
     assert_eq!(download_all(&cluster).0, Some(0));
     assert!(!root.join("out").join(corrected).exists());

@@ -173,11 +173,11 @@ impl Source {
                 }
             }
             let detail = format!(
-                "The video has {} frames, from {} to {}, but the range ends at {}.",
+                "The video has {} frames, from {} to {}, so it doesn't include {}.",
                 self.frames,
                 self.format_frame(0),
-                self.format_frame(self.frames),
-                self.format_frame(frames.end),
+                self.format_frame(self.frames.saturating_sub(1)),
+                self.format_frame(frames.end.saturating_sub(1)),
             );
             return Err(EditError::invalid("clip_out_of_range", detail));
         }

@@ -276,6 +276,9 @@ impl Endpoint {
             self.on_removed(status)?;
         }
         if status.is_success() {
+            if !response.headers().contains_key(VERSION_HEADER) {
+                version::warn_of_old_node();
+            }
             return Ok(response);
         }
         if status.is_redirection() {

@@ -25,3 +25,10 @@ fn release(version: &str) -> Vec<u32> {
     let numbers = version.split('.').take(2);
     numbers.map_while(|number| number.parse().ok()).collect()
 }
+
+/// Says once that a node names no version. Its responses can be read, but some have another meaning.
+pub(super) fn warn_of_old_node() {
+    static WARNED: std::sync::Once = std::sync::Once::new();
+    let text = "warning: the node is older than this CLI, so some values can be wrong or missing until it is upgraded";
+    WARNED.call_once(|| crate::progress::print_notice(text));
+}

@@ -8,7 +8,7 @@ use catalog::library::video::Video;
 use futures::FutureExt as _;
 use object_store::ObjectStoreExt as _;
 use object_store::path::Path;
-use protocol::id::VideoId;
+use protocol::id::{BlobHash, VideoId};
 
 use super::{Expected, Simulation, contents};
 
@@ -55,11 +55,14 @@ impl Simulation {
                 self.expected.insert(video, Expected::default());
             }
         }
-        for (archive, key, version) in &self.foreign {
+        for (archive, key, version, hash) in &self.foreign {
             let is_unchanged = self.read(archive, key).is_some_and(|it| it.0 == *version);
+            // It is set aside if a card's file needs its name.
+            let kept = format!(".reelmesh/found/{}/{key}", &hash.to_string()[..16]);
+            let found = self.read(archive, &kept);
             ensure!(
-                is_unchanged,
-                "the foreign file {key} in {archive} has changed"
+                is_unchanged || found.is_some_and(|it| BlobHash::of(&it.1) == *hash),
+                "the foreign file {key} in {archive} is lost"
             );
         }
         Ok(())

@@ -83,8 +83,8 @@ struct Simulation {
     uploads: u64,
     /// The originals that weren't purged.
     expected: BTreeMap<VideoId, Expected>,
-    /// The archive, key and version of each file that isn't the cluster's.
-    foreign: Vec<(&'static str, String, String)>,
+    /// The archive, key, version and hash of each file that isn't the cluster's.
+    foreign: Vec<(&'static str, String, String, BlobHash)>,
     /// The copies that must be deleted, each with its version.
     purged: Vec<(ArchiveCopy, String)>,
     reached: BTreeSet<Event>,

@@ -95,7 +95,8 @@ impl Simulation {
             let key = self.catalog().archive_key(&copy).unwrap();
             if self.one_in(3) && self.read(archive, &key).is_none() {
                 let version = self.write_other_file(video, &copy);
-                self.foreign.push((archive, key, version));
+                let hash = BlobHash::of(&self.read(archive, &key).unwrap().1);
+                self.foreign.push((archive, key, version, hash));
             }
         }
     }
