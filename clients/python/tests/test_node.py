@@ -243,6 +243,7 @@ class SequenceTest(unittest.TestCase):
         write_wav(pattern.with_name("sh045.wav"), 45)
         with mock.patch("reelmesh.sequence.PLANNED_FILES", 3):
             shot, _ = upload(pattern)
+        client.wait(shot)
         self.assertEqual(len(list(client.paginate(f"/videos/{shot.id}/frames"))), 6)
         self.assertEqual([video.filename for video in client.search("sh045.wav")].count("sh045.wav"), 1)
 
