@@ -174,4 +174,3 @@ pub struct SubclipChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
 }
-

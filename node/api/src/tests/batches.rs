@@ -40,4 +40,3 @@ async fn a_batch_stores_its_files_once_and_only_if_they_are_intact() {
     });
     assert_eq!(send("a\nbbc").await.json::<IngestBatchResult>(), result);
 }
-

@@ -473,5 +473,3 @@ async fn a_code_that_was_used_offline_stays_used_after_the_sync() {
         assert_eq!(studio.with_code(code).await.status, StatusCode::FORBIDDEN);
     }
 }
-
-
