@@ -111,7 +111,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         gop_frames,
         segment_frames: in_ms(SEGMENT_MS),
         threads: 2,
-        cells: (what != "ladder").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
+        cells: (what != "ladder").then(|| worker::jobs::thumbnails::sprites::pipeline::plan(probe)),
         by_index: false,
         proxy: None,
         urgency: Urgency::Background,

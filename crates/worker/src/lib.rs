@@ -3,35 +3,14 @@
 //! It is the only user of GStreamer. For each task, a process reads a request from standard
 //! input, writes events to standard output, and writes files to the folder given in the request.
 
-pub mod audio;
-pub mod codec;
-pub mod cpu_wait;
-pub mod demo_video;
-pub mod elements;
+pub mod base;
+pub mod decode;
 pub mod encode;
-mod fallback;
-mod file_pieces;
-pub mod gpu;
-mod image;
-mod input;
-mod installed;
-pub mod ladder;
-mod output;
-mod parser_log;
-mod pipeline;
-pub mod preload;
-pub mod probe;
-pub mod proxy;
-pub mod sequence;
-mod shared_decode;
-mod span;
-mod stringout;
-mod subclass;
-pub mod subclip;
-pub mod subtitles;
-pub mod thumbnails;
+pub mod jobs;
+pub mod source;
+pub mod stage;
 mod verify;
-pub mod video;
+pub mod write;
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -61,13 +40,13 @@ pub fn trust_index() {
 /// working around the race of their threads.
 #[doc(hidden)]
 pub fn replace_race_workaround(replacement: fn(&gst::Element)) {
-    video::decoders::RACE_WORKAROUND.get_or_init(|| replacement);
+    decode::decoders::RACE_WORKAROUND.get_or_init(|| replacement);
 }
 
 /// For tests: applies the worker's workarounds to the video decoders in `pipeline`.
 #[doc(hidden)]
 pub fn prepare_decoders(pipeline: &gst::Pipeline) {
-    video::decoders::prepare(pipeline);
+    decode::decoders::prepare(pipeline);
 }
 
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
@@ -115,9 +94,9 @@ pub fn main() -> ExitCode {
         }
 
         // Each job's log gets its own first errors and warnings.
-        verify::decoder_errors::reset_count();
-        pipeline::WARNINGS.store(0, Ordering::Relaxed);
-        parser_log::reset();
+        decode::decoder_errors::reset_count();
+        base::pipeline::WARNINGS.store(0, Ordering::Relaxed);
+        base::parser_log::reset();
     }
 }
 
@@ -132,17 +111,17 @@ fn claim_stdout() -> io::Result<File> {
 /// Runs one task. Also returns whether another can follow.
 fn serve(events: &mut File) -> Result<(Output, bool), Failure> {
     let request: Request = worker::read_frame(&mut io::stdin().lock())
-        .map_err(|error| pipeline::internal(&error.to_string()))?
-        .ok_or_else(|| pipeline::internal("no request was received"))?;
-    let broken = |error: &dyn std::fmt::Display| pipeline::internal(&error.to_string());
+        .map_err(|error| base::pipeline::internal(&error.to_string()))?
+        .ok_or_else(|| base::pipeline::internal("no request was received"))?;
+    let broken = |error: &dyn std::fmt::Display| base::pipeline::internal(&error.to_string());
     let supply = worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
     let shared_events = || events.try_clone().map_err(|error| broken(&error));
     let is_shared = matches!(supply, Some(Supply::Requests));
     let is_uploading = matches!(supply, Some(Supply::Upload(_)));
     let _sequence = match supply {
         Some(Supply::Chunks(here) | Supply::Upload(here)) => {
-            input::original::expect_chunks(
-                &span::paths(&request),
+            source::original::expect_chunks(
+                &source::span::paths(&request),
                 here,
                 is_uploading,
                 shared_events()?,
@@ -151,17 +130,17 @@ fn serve(events: &mut File) -> Result<(Output, bool), Failure> {
             None
         }
         Some(Supply::Frames { lut }) => {
-            let pipe = sequence::Pipe::new(shared_events()?, io::stdin());
-            Some(sequence::mount(&request.input, pipe, lut)?)
+            let pipe = source::sequence::Pipe::new(shared_events()?, io::stdin());
+            Some(source::sequence::mount(&request.input, pipe, lut)?)
         }
         Some(Supply::Requests) => {
-            thumbnails::poster::first_frame::enable();
+            jobs::thumbnails::poster::first_frame::enable();
             None
         }
         None => None,
     };
     let is_stream_copy =
-        matches!(&request.task, Task::Subclip(task) if subclip::is_stream_copy(task));
+        matches!(&request.task, Task::Subclip(task) if jobs::subclip::is_stream_copy(task));
     if !is_stream_copy && !matches!(request.task, Task::Inspect(_)) {
         // These tasks skip this step, because loading GStreamer takes longer than most of them.
         init_gstreamer()?;
@@ -201,20 +180,20 @@ fn init_gstreamer() -> Result<(), Failure> {
 /// # Errors
 /// The task failed. The parent stores and displays the failure.
 pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
-    input::guard::run(&span::paths(request), || {
-        let _mount = span::mount(request)?;
+    source::guard::run(&source::span::paths(request), || {
+        let _mount = source::span::mount(request)?;
         run_task(request, progress)
     })
 }
 
 fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
-    let output = output::Output::new(&request.output);
+    let output = write::output::Output::new(&request.output);
     let mut progress = |done, total| progress(Progress { done, total });
     let gpu = request.gpu.as_ref();
     if let Some(gpu) = gpu {
-        gpu::setup::load_encoder(&request.task, gpu)?;
+        jobs::gpu::setup::load_encoder(&request.task, gpu)?;
     }
-    let sequence = sequence::mounted(&request.input);
+    let sequence = source::sequence::mounted(&request.input);
     if let Some(sequence) = &sequence {
         sequence.begin(&request.task);
     }
@@ -223,24 +202,26 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             if let Some(sequence) = sequence {
                 return Ok(Output::Probe(Box::new(sequence.probe()?)));
             }
-            let probe = span::complete_probe(request, probe::run(request)?);
+            let probe = source::span::complete_probe(request, jobs::probe::run(request)?);
             return Ok(Output::Probe(Box::new(probe)));
         }
         Task::Ladder(task) => match (&task.proxy, gpu) {
             (Some(proxy), None) => {
-                shared_decode::run(task, proxy, request, &output, &mut progress)?
+                jobs::shared_decode::run(task, proxy, request, &output, &mut progress)?
             }
             // After a failure on a GPU, the node tries software first.
-            _ => fallback::run_piece(gpu.is_none(), &output, &mut progress, &|progress| {
-                ladder::run(task, gpu, None, &request.input, &output, progress)
+            _ => jobs::fallback::run_piece(gpu.is_none(), &output, &mut progress, &|progress| {
+                jobs::ladder::run(task, gpu, None, &request.input, &output, progress)
             })?,
         },
-        Task::Audio(task) => audio::run(task, &request.input, &output, &mut progress)?,
+        Task::Audio(task) => jobs::audio::run(task, &request.input, &output, &mut progress)?,
         Task::Stills(task) => {
-            thumbnails::poster::run(task, &request.input, &output, &mut progress)?
+            jobs::thumbnails::poster::run(task, &request.input, &output, &mut progress)?
         }
-        Task::Subtitles(task) => subtitles::run(task, &request.input, &output, &mut progress)?,
-        Task::Subclip(task) => subclip::run(
+        Task::Subtitles(task) => {
+            jobs::subtitles::run(task, &request.input, &output, &mut progress)?
+        }
+        Task::Subclip(task) => jobs::subclip::run(
             task,
             gpu,
             &request.input,
@@ -248,7 +229,7 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             &output,
             &mut progress,
         )?,
-        Task::Proxy(task) => proxy::run(
+        Task::Proxy(task) => jobs::proxy::run(
             task,
             gpu,
             &request.input,
@@ -257,30 +238,34 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             &mut progress,
         )?,
         Task::StringoutPiece(task) => {
-            fallback::run_piece(true, &output, &mut progress, &|progress| {
-                stringout::run(task, &request.input, &output, progress)
+            jobs::fallback::run_piece(true, &output, &mut progress, &|progress| {
+                jobs::stringout::run(task, &request.input, &output, progress)
             })?
         }
         Task::StringoutAudio(task) => {
-            audio::stringout::encode(task, &request.input, &output, &mut progress)?
+            jobs::audio::stringout::encode(task, &request.input, &output, &mut progress)?
         }
-        Task::Signatures => return video::signatures::run(&request.input).map(Output::Signatures),
+        Task::Signatures => return jobs::signatures::run(&request.input).map(Output::Signatures),
         Task::DecodedAudio => {
-            audio::decode::run(&request.input, &request.output)?;
+            jobs::audio::decode::run(&request.input, &request.output)?;
             return Ok(Output::DecodedAudio);
         }
         Task::Speech(task) => {
-            audio::speech::run(task, &request.input, &output, &mut progress)?;
+            jobs::audio::speech::run(task, &request.input, &output, &mut progress)?;
             return Ok(Output::DecodedAudio);
         }
         Task::Inspect(task) => {
-            sequence::inspect::run(task, &request.input, &output)?;
+            jobs::inspect::run(task, &request.input, &output)?;
             return Ok(Output::Image);
         }
-        Task::Engine(_) => return Err(pipeline::internal("the sandbox did not start the engine")),
-        Task::Hardware { gpus } => return Ok(gpu::trial::run(*gpus, &mut progress)),
+        Task::Engine(_) => {
+            return Err(base::pipeline::internal(
+                "the sandbox did not start the engine",
+            ));
+        }
+        Task::Hardware { gpus } => return Ok(jobs::gpu::trial::run(*gpus, &mut progress)),
         Task::GpuReport(gpu) => {
-            return gpu::report::run(gpu, &output, &mut progress).map(Output::GpuReport);
+            return jobs::gpu::report::run(gpu, &output, &mut progress).map(Output::GpuReport);
         }
     };
     if let Some(sequence) = sequence {
@@ -295,7 +280,7 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             .map_or(fingerprints.audio, |_| fingerprints.video);
     }
     if request.task.is_join() {
-        file_pieces::complete(&mut manifest, &output)?;
+        jobs::file_pieces::complete(&mut manifest, &output)?;
     }
     output.finish(&manifest)?;
     Ok(Output::Manifest)
@@ -343,7 +328,7 @@ impl ProgressThrottle {
 }
 
 fn send_event(events: &mut File, event: &Event) -> Result<(), Failure> {
-    worker::write_frame(events, event).map_err(|error| pipeline::internal(&error.to_string()))
+    worker::write_frame(events, event).map_err(|error| base::pipeline::internal(&error.to_string()))
 }
 
 /// Writes a line to standard error, which the parent adds to the job's log.
@@ -358,7 +343,7 @@ fn panic_failure(panic: &(dyn std::any::Any + Send)) -> Failure {
         .copied()
         .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
         .unwrap_or("panic without a message");
-    pipeline::internal(text)
+    base::pipeline::internal(text)
 }
 
 #[cfg(test)]

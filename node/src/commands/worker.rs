@@ -40,7 +40,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode, Error> {
         return Ok(ExitCode::SUCCESS);
     }
     let confined = if args.fork_server {
-        ::worker::preload::run();
+        ::worker::base::preload::run();
         let role = fork_server::serve().map_err(|error| super::failure(error.into()))?;
         let policy = (role == Role::Worker).then(|| read_frame::<String>(&mut std::io::stdin()));
         // Without a policy, the node no longer needs this process.
@@ -66,6 +66,6 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode, Error> {
 }
 
 pub(crate) fn reel(args: &ReelArgs) -> Result<ExitCode, Error> {
-    ::worker::demo_video::write(&args.file, args.seconds).map_err(super::failure)?;
+    ::worker::jobs::demo_video::write(&args.file, args.seconds).map_err(super::failure)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -13,7 +13,7 @@ use protocol::media::{FrameRate, Rendition};
 use protocol::worker::Encoder;
 
 use super::encoder::{BUFFER_MS, INITIAL_BUFFER_MS};
-use crate::pipeline::{Pipeline, Running};
+use crate::base::pipeline::{Pipeline, Running};
 
 /// The bits that the start of a piece borrows, in milliseconds at the maximum bit rate.
 const LOAN_MS: u64 = 700;

@@ -14,9 +14,9 @@ use protocol::gpu::GpuEncoder;
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::worker::Encoder;
 
-use crate::pipeline::Pipeline;
+use crate::base::pipeline::Pipeline;
 
-use crate::ladder::pipeline::KeyframeInterval;
+use crate::jobs::ladder::pipeline::KeyframeInterval;
 
 /// Longest keyframe interval that every hardware encoder accepts.
 pub(crate) const GOP_FRAMES_MAX: u32 = 1024;

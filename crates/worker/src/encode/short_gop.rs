@@ -14,8 +14,8 @@ use protocol::worker::Encoder;
 
 use super::encoder::{LOOK_AHEAD, av1_parameters, av1_settings};
 use super::gop::SegmentGrid;
-use crate::ladder::pipeline::KeyframeInterval;
-use crate::pipeline::{Pipeline, Running};
+use crate::base::pipeline::{Pipeline, Running};
+use crate::jobs::ladder::pipeline::KeyframeInterval;
 
 /// x264's VBV buffer during a short GOP, in milliseconds. x264 keeps its buffer half full, so a
 /// smaller one frees the bits of about half a second, once.

@@ -11,12 +11,12 @@ use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Track;
 
-use super::fingerprint::Fingerprint;
-use crate::codec::VideoCodec;
-use crate::input::coded_samples;
-use crate::ladder::fragments::fragments;
-use crate::output::Output;
-use crate::pipeline::{internal, read_index, sample_time};
+use crate::base::pipeline::{internal, read_index, sample_time};
+use crate::decode::coded_samples;
+use crate::decode::fingerprint::Fingerprint;
+use crate::source::codec::VideoCodec;
+use crate::write::fragments::fragments;
+use crate::write::output::Output;
 
 /// Fingerprints raw frames on their way to the encoders.
 #[derive(Debug)]

@@ -82,7 +82,8 @@ pub(crate) fn proxy_with_lut(
     lut: Option<&protocol::preset::Lut>,
 ) -> Result<(tempfile::TempDir, PathBuf, Proxy), String> {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let task = worker::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
+    let task =
+        worker::jobs::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
     let task = Task::Proxy(Box::new(task));
     let request = samples::request(source, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
@@ -396,7 +397,7 @@ fn ranges(frames: u64) -> Vec<FrameRange> {
 /// the source frame that each frame shows.
 fn check_subclips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>) -> Checked {
     for mode in Mode::ALL {
-        if worker::subclip::pipeline::offered(mode, source).is_err() {
+        if worker::jobs::subclip::pipeline::offered(mode, source).is_err() {
             continue;
         }
         for frames in first_or_all(1, ranges(case.frames)) {

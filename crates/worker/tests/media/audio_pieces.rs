@@ -9,7 +9,7 @@ use media::hls::waveform;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 use protocol::worker::{AudioTask, Task};
-use worker::audio::pipeline::first_frame;
+use worker::jobs::audio::pipeline::first_frame;
 
 use super::audio_files::made;
 use super::render::{amplitude, audio, left_channel, probe, rendered};

@@ -102,7 +102,7 @@ fn the_recording_follows_the_camera_audio_track() {
         .into_iter()
         .find(|preset| preset.name == "prores-proxy");
     let preset = preset.expect("built in");
-    let task = worker::proxy::pipeline::task(&take.facts, &preset, None, 2).expect("offered");
+    let task = worker::jobs::proxy::pipeline::task(&take.facts, &preset, None, 2).expect("offered");
     let task = Task::Proxy(Box::new(protocol::worker::ProxyTask {
         recording: recording.clone(),
         ..task

@@ -76,7 +76,7 @@ impl Source {
     }
 
     fn encoding(&self, preset: &Preset, lut: Option<&Lut>) -> ProxyTask {
-        worker::proxy::pipeline::task(&self.probe, preset, lut, 2).expect("offered")
+        worker::jobs::proxy::pipeline::task(&self.probe, preset, lut, 2).expect("offered")
     }
 
     fn new_folder(&self) -> PathBuf {

@@ -77,7 +77,7 @@ pub(crate) fn one_pass(probe: &Probe, size: Resolution) -> LadderTask {
     let renditions = vec![samples::rendition("encoded", size, 6000)];
     let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
     LadderTask {
-        cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
+        cells: Some(worker::jobs::thumbnails::sprites::pipeline::plan(probe)),
         ..samples::ladder_task(probe.clone(), frames, renditions, gop_frames)
     }
 }

@@ -9,12 +9,12 @@ use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Probe;
 use testkit_base::samples;
-use worker::codec::VideoCodec;
+use worker::source::codec::VideoCodec;
 
 use super::cases::{Case, Expect, Facts, for_each};
 
 pub(crate) fn probe(path: &Path) -> Result<Probe, Failure> {
-    worker::probe::run(&samples::probe_request(path, "holiday.mp4"))
+    worker::jobs::probe::run(&samples::probe_request(path, "holiday.mp4"))
 }
 
 /// The results of a probe, in the format of the table.

@@ -46,7 +46,7 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
     let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
     let cells = Cells {
         every_frames: gop_frames / 2 + 1,
-        ..worker::thumbnails::sprites::pipeline::plan(probe)
+        ..worker::jobs::thumbnails::sprites::pipeline::plan(probe)
     };
     LadderTask {
         cells: Some(cells),
@@ -61,12 +61,12 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
 }
 
 pub(super) fn audio(probe: &Probe) -> Result<Task, String> {
-    let text = |error: worker::elements::Error| error.to_string();
+    let text = |error: worker::decode::elements::Error| error.to_string();
     let video = &probe.video;
-    let frames = worker::audio::pipeline::frames(video.frame_rate.frame_to_ns(video.frames));
+    let frames = worker::jobs::audio::pipeline::frames(video.frame_rate.frame_to_ns(video.frames));
     Ok(Task::Audio(AudioTask {
         probe: probe.clone(),
-        outputs: worker::audio::pipeline::outputs(probe).map_err(text)?,
+        outputs: worker::jobs::audio::pipeline::outputs(probe).map_err(text)?,
         kbps: 128,
         segment_ns: 1_000_000_000,
         cuts_ns: Vec::new(),
@@ -302,7 +302,7 @@ fn check_audio(input: &Path, source: &Probe, folder: &Path) -> Result<(), String
     let Task::Audio(task) = task else {
         return Err(format!("{task:?}"));
     };
-    let cut = worker::audio::pipeline::first_frame(task.segment_ns);
+    let cut = worker::jobs::audio::pipeline::first_frame(task.segment_ns);
     if whole.tracks.iter().all(|track| track.segments.len() < 2) {
         return Ok(());
     }
@@ -732,7 +732,7 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
 fn the_demo_video_has_continuous_timestamps() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("demo.mp4");
-    worker::demo_video::write_with_size(&path, 4, (320, 180)).expect("written");
+    worker::jobs::demo_video::write_with_size(&path, 4, (320, 180)).expect("written");
     let video = probe(&path).expect("readable").video;
     let facts = (
         video.frames,

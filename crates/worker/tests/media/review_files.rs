@@ -48,7 +48,8 @@ impl Source {
     fn render(&self, preset: &Preset, change: impl Fn(&mut ProxyTask)) -> (PathBuf, Proxy) {
         let output = tempfile::tempdir_in(&self.folder).expect("a folder").keep();
         let facts = probe(&self.path).expect("a video");
-        let mut task = worker::proxy::pipeline::task(&facts, preset, None, 2).expect("offered");
+        let mut task =
+            worker::jobs::proxy::pipeline::task(&facts, preset, None, 2).expect("offered");
         change(&mut task);
         let request = Request {
             input: self.path.display().to_string(),

@@ -43,7 +43,7 @@ fn posters_reuse_the_frame_that_the_ladder_has_decoded() {
     let posters = stills(&source);
     let alone = run("alone", &posters);
 
-    worker::thumbnails::poster::first_frame::enable();
+    worker::jobs::thumbnails::poster::first_frame::enable();
     let renditions = vec![samples::rendition("full", source.video.display, 800)];
     let frames = FrameRange { start: 0, end: 3 };
     run(

@@ -15,7 +15,7 @@ use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Mode};
 use protocol::worker::{SubclipTask, Task};
 use testkit_base::samples;
-use worker::codec::VideoCodec;
+use worker::source::codec::VideoCodec;
 
 use super::cases::{Case, case, cases};
 use super::first_or_all;

@@ -71,10 +71,10 @@ pub(crate) async fn make(
 
         // Validate the preset for this video before a job is queued.
         let lut = preset.lut.and_then(|lut| catalog.lut(lut));
-        worker::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(
+        worker::jobs::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(
             |error| {
                 let reason = match error {
-                    worker::elements::Error::Preset(reason) => reason,
+                    worker::decode::elements::Error::Preset(reason) => reason,
                     other => other.to_string(),
                 };
                 let detail = format!(

@@ -15,7 +15,7 @@ use protocol::media::format::Format;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
 use serde::Deserialize;
-use worker::subclip::method;
+use worker::jobs::subclip::method;
 
 use super::source::Source;
 use crate::access::permissions::Access;

@@ -12,7 +12,7 @@ use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::sequence::{FrameNumber, NumberRange};
 use protocol::subclip::{Clock, Mode};
-use worker::subclip::pipeline::offered;
+use worker::jobs::subclip::pipeline::offered;
 
 use super::error::EditError;
 

@@ -21,7 +21,7 @@ use node_storage::renditions::as_served;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track};
-use worker::audio::shift::{self, Part};
+use worker::jobs::audio::shift::{self, Part};
 
 use super::hls::{PLAYLIST_CACHE, PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
 use super::{hls, on_demand, steering};
@@ -248,7 +248,7 @@ fn length(api: &Api, video: &Generation) -> u64 {
         let probe = catalog.probe_of(video)?;
         Some(probe.video.frame_rate.frame_to_ns(probe.video.frames))
     });
-    worker::audio::pipeline::samples(duration_ns.unwrap_or(0))
+    worker::jobs::audio::pipeline::samples(duration_ns.unwrap_or(0))
 }
 
 async fn segment(

@@ -9,7 +9,7 @@ use catalog::render::generation::{Generation, UnitState};
 use protocol::media::fallback::RenderPath;
 use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Method, Quality};
-use worker::subclip::method;
+use worker::jobs::subclip::method;
 
 use super::job::file_permille;
 use super::sequence::frame_number;
@@ -117,7 +117,7 @@ fn output_format(
         Some(Quality::Original) => format::of_subclip(catalog, video, None, method),
         Some(Quality::Preset(preset)) => format::of_range(video, preset),
         None => {
-            worker::subclip::pipeline::offered(subclip.mode, probe).ok()?;
+            worker::jobs::subclip::pipeline::offered(subclip.mode, probe).ok()?;
             format::of_subclip(catalog, video, Some(subclip.mode), method)
         }
     }

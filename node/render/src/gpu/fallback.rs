@@ -2,7 +2,7 @@
 
 use protocol::failure::Failure;
 use protocol::gpu::{Filters, Gpu, Stages};
-use worker::gpu::NO_SESSION;
+use worker::jobs::gpu::NO_SESSION;
 
 use super::status;
 

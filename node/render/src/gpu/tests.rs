@@ -8,7 +8,7 @@ use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::worker::Encoder;
 use testkit::samples;
-use worker::gpu::NO_SESSION;
+use worker::jobs::gpu::NO_SESSION;
 
 use super::fallback::{self, names};
 use super::pool::{Grant, Pool, Refusal, Sizing};

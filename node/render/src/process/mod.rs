@@ -30,7 +30,7 @@ use std::process::{Command, ExitStatus};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use ::worker::cpu_wait::SAMPLE_EVERY;
+use ::worker::base::cpu_wait::SAMPLE_EVERY;
 use catalog::render::budget::Budget;
 use node_base::runtime::blocking;
 use protocol::failure::{Failure, FailureClass, FailureCode};

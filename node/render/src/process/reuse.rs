@@ -17,7 +17,7 @@ use rustix::fs::{CWD, RenameFlags};
 use tempfile::TempDir;
 use tokio::time::Instant;
 use tracing::debug;
-use worker::cpu_wait::CORES;
+use worker::base::cpu_wait::CORES;
 
 use super::{Worker, output_folder};
 use crate::sandbox::Policy;

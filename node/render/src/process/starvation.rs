@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use node_base::test_overrides::shares_machine;
 use parking_lot::Mutex;
-use worker::cpu_wait::{CORES, Meter, Usage};
+use worker::base::cpu_wait::{CORES, Meter, Usage};
 
 /// The highest niceness while the priority is raised. A thread then gets a third as much CPU time
 /// as one of another program, and tasks that a user is waiting for still go first.

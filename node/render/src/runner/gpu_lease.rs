@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use protocol::gpu::{Gpu, Stages};
-use worker::gpu::plan;
+use worker::jobs::gpu::plan;
 
 use crate::gpu::pool::{Grant, Pool, Refusal};
 use crate::task::AttemptTask;

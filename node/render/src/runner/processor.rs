@@ -41,7 +41,8 @@ impl AttemptContext {
             // This counts as the GPU's speed, or the scheduler would keep trying it on such sources.
             Err(Refusal::Unsuitable(gpu, notes)) => {
                 log(&notes.join("\n"));
-                log(&worker::gpu::plan::unused_because(&attempt.task, gpu).unwrap_or_default());
+                log(&worker::jobs::gpu::plan::unused_because(&attempt.task, gpu)
+                    .unwrap_or_default());
                 log("Rendering in software, because the GPU can't run any stage of this job.");
                 Some(Processor::Gpu)
             }
@@ -97,7 +98,7 @@ impl AttemptContext {
         let mut steps = lease.grant.steps.clone().into_iter().peekable();
         self.log_line(job, &lease.grant.notes.join("\n"));
         if let Some(first) = steps.peek().filter(|step| !step.gpu.decoders.is_empty())
-            && let Some(reason) = worker::gpu::plan::unused_because(&attempt.task, &first.gpu)
+            && let Some(reason) = worker::jobs::gpu::plan::unused_because(&attempt.task, &first.gpu)
         {
             self.log_line(job, &reason);
         }

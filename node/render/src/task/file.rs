@@ -152,7 +152,7 @@ fn mode_of(catalog: &Catalog, video: &Video, generation: &Generation) -> Result<
     let subclip = catalog
         .subclip_of_generation(generation.id)
         .ok_or_else(|| missing("its subclip"))?;
-    worker::subclip::pipeline::offered(subclip.mode, probe_of(video)?)?;
+    worker::jobs::subclip::pipeline::offered(subclip.mode, probe_of(video)?)?;
 
     // Image files have no video stream that could be copied.
     Ok(video.sequence().map_or(subclip.mode, |_| Mode::Encode))
@@ -174,8 +174,12 @@ fn with_preset(
     };
     preset.lut = lut.map(Lut::hash);
 
-    let mut task =
-        worker::proxy::pipeline::task(probe_of(video)?, &preset, lut, resources.budget.threads)?;
+    let mut task = worker::jobs::proxy::pipeline::task(
+        probe_of(video)?,
+        &preset,
+        lut,
+        resources.budget.threads,
+    )?;
     task.grade = video.grade_before_lut();
     if is_join {
         (task.step, task.encodes_repeats) = (FileStep::Join, true);

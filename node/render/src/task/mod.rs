@@ -447,7 +447,7 @@ pub(super) fn ladder(
         gop_frames: generation.gop_frames,
         segment_frames: generation.segment_frames,
         threads: resources.budget.threads,
-        cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
+        cells: Some(worker::jobs::thumbnails::sprites::pipeline::plan(probe)),
         by_index: !whole || generation.keeps_top(),
         urgency: if number == 0 {
             first
@@ -487,7 +487,7 @@ fn audio_range(
     is_independent: bool,
     urgency: Urgency,
 ) -> Result<AudioTask, Failure> {
-    let outputs = worker::audio::pipeline::outputs(probe)?;
+    let outputs = worker::jobs::audio::pipeline::outputs(probe)?;
     let rate = probe.video.frame_rate;
     let cuts: Vec<u64> = generation
         .cuts
@@ -511,7 +511,7 @@ fn audio_range(
 /// The AAC frame at which the worker cuts the audio, for a segment boundary at source frame `frame`.
 pub fn aac_frame(generation: &Generation, probe: &Probe, frame: u64) -> u64 {
     let rate = probe.video.frame_rate;
-    let all = worker::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
+    let all = worker::jobs::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
     if frame >= probe.video.frames {
         return all;
     }
@@ -522,7 +522,7 @@ pub fn aac_frame(generation: &Generation, probe: &Probe, frame: u64) -> u64 {
         let length = u64::from(generation.segment_frames.max(1));
         (frame / length).saturating_mul(rate.frame_to_ns(length))
     };
-    worker::audio::pipeline::first_frame(at_ns).min(all)
+    worker::jobs::audio::pipeline::first_frame(at_ns).min(all)
 }
 
 /// Returns the failure for a missing catalogue record. It is an internal error, because these

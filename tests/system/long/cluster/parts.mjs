@@ -8,7 +8,7 @@
 // @setup test
 // @short --seconds 30
 // @seconds 50
-// @covers node/storage/src/blob node/render/src/task crates/worker/src/input
+// @covers node/storage/src/blob node/render/src/task crates/worker/src/source
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";

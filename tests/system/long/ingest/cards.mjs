@@ -8,7 +8,7 @@
 // @setup test
 // @seconds 45
 // @covers node/cli/src/upload node/api/src/upload crates/catalog/src/upload node/ingest/src/in_place
-// @covers node/base/src/card_manifest.rs node/base/src/listing crates/worker/src/span
+// @covers node/base/src/card_manifest.rs node/base/src/listing crates/worker/src/source/span
 
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

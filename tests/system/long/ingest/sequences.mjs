@@ -8,7 +8,7 @@
 // @setup test
 // @seconds 90
 // @covers node/ingest/src/sequence node/ingest/src/render_folder crates/catalog/src/sequence node/storage/src/sequence
-// @covers crates/worker/src/sequence protocol/src/sequence
+// @covers crates/worker/src/source/sequence protocol/src/sequence
 
 import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";

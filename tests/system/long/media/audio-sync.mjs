@@ -6,7 +6,7 @@
 // @setup test
 // @seconds 40
 // @covers crates/audio-sync/src node/render/src/audio_sync crates/catalog/src/editing/audio_sync
-// @covers node/api/src/playback/hls_audio_sync.rs crates/worker/src/audio
+// @covers node/api/src/playback/hls_audio_sync.rs crates/worker/src/jobs/audio
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";

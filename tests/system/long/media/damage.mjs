@@ -9,7 +9,7 @@
 // @required
 // @short --videos 1
 // @seconds 20
-// @covers node/storage/src/blob node/api/src/library/original.rs node/render/src/runner crates/worker/src/probe
+// @covers node/storage/src/blob node/api/src/library/original.rs node/render/src/runner crates/worker/src/jobs/probe
 // @covers crates/worker/src/video
 
 import { chmod, open, readdir, readFile, writeFile } from "node:fs/promises";

@@ -4,7 +4,7 @@
 # @setup gstreamer
 # @minutes 30
 # @seconds 150
-# @covers crates/worker/src/gpu node/render/src/gpu node/render/src/sandbox tests/support/gpu
+# @covers crates/worker/src/jobs/gpu node/render/src/gpu node/render/src/sandbox tests/support/gpu
 set -euo pipefail
 
 # The root shares /tmp, but not every folder that the binary can be in.

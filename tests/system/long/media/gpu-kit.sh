@@ -3,7 +3,7 @@
 #
 # @setup media conda gpu
 # @seconds 120
-# @covers packaging/portable crates/worker/src/gpu tests/support/gpu
+# @covers packaging/portable crates/worker/src/jobs/gpu tests/support/gpu
 set -euo pipefail
 
 support=$PWD/tests/support/gpu

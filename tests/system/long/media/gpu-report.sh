@@ -5,7 +5,7 @@
 # @build none
 # @seconds 45
 # @alone
-# @covers crates/worker/src/gpu crates/worker/tests/media/gpu tests/support/gpu
+# @covers crates/worker/src/jobs/gpu crates/worker/tests/media/gpu tests/support/gpu
 set -euo pipefail
 
 tests/support/rust-test.sh --package worker --test media --run-ignored only the_report_finds

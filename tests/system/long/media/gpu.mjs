@@ -7,7 +7,7 @@
 //
 // @setup test gpu
 // @seconds 60
-// @covers crates/worker/src/gpu crates/worker/src/encode crates/worker/src/fallback.rs node/render/src/gpu
+// @covers crates/worker/src/jobs/gpu crates/worker/src/encode crates/worker/src/jobs/fallback.rs node/render/src/gpu
 // @covers node/render/src/sandbox tests/support/gpu
 
 import assert from "node:assert/strict";

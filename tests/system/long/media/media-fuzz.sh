@@ -5,7 +5,7 @@
 # @build release
 # @short --files 80
 # @seconds 90
-# @covers crates/container/src crates/worker/src/probe crates/worker/src/input node/render/src/process
+# @covers crates/container/src crates/worker/src/jobs/probe crates/worker/src/source node/render/src/process
 # @covers node/render/src/runner
 set -euo pipefail
 

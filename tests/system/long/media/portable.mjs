@@ -7,8 +7,8 @@
 // @setup media sequences conda
 // @required
 // @seconds 60
-// @covers packaging/portable node/render/src/process/command.rs crates/worker/src/video/overlays/pango.rs
-// @covers crates/worker/src/thumbnails/poster protocol/src/media/elements.rs
+// @covers packaging/portable node/render/src/process/command.rs crates/worker/src/stage/overlays/pango.rs
+// @covers crates/worker/src/jobs/thumbnails/poster protocol/src/media/elements.rs
 
 import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";

@@ -5,7 +5,7 @@
 // @required
 // @alone
 // @seconds 120
-// @covers node/render/src/cpu_policy.rs node/render/src/process crates/worker/src/cpu_wait.rs
+// @covers node/render/src/cpu_policy.rs node/render/src/process crates/worker/src/base/cpu_wait.rs
 // @covers node/api/src/render/stalled.rs
 
 import assert from "node:assert/strict";

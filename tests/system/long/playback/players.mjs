@@ -13,7 +13,7 @@
 // @alone
 // @seconds 200
 // @covers crates/media/src/hls node/api/src/playback node/api/src/server/h3.rs node/publish/src/growing_playlists.rs
-// @covers crates/worker/src/ladder crates/worker/src/subtitles
+// @covers crates/worker/src/jobs/ladder crates/worker/src/jobs/subtitles
 
 import assert from "node:assert/strict";
 import { createHash, createPublicKey } from "node:crypto";

@@ -27,7 +27,7 @@ fn clips_are_read_by_an_installed_element() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let clip = folder.path().join("original");
     std::fs::write(&clip, "raw").expect("writable");
-    let facts = worker::probe::run(&samples::probe_request(&clip, "A001_C001.BRAW"));
+    let facts = worker::jobs::probe::run(&samples::probe_request(&clip, "A001_C001.BRAW"));
     let facts = facts.expect("there is an element");
     media::verify::facts(&facts).expect("plausible");
     assert_eq!(

@@ -171,7 +171,7 @@ impl<'a> Rendered<'a> {
     fn is_compared(self, number: usize) -> bool {
         let track = &self.found.audio[number];
         track.channels <= 2
-            && worker::elements::is_audio_decodable(&track.codec)
+            && worker::decode::elements::is_audio_decodable(&track.codec)
             && option(self.expect, "sound_of") != Some("none")
     }
 
@@ -236,9 +236,10 @@ impl<'a> Rendered<'a> {
             return Ok(None);
         }
         let video = &self.found.video;
-        let outputs =
-            worker::audio::pipeline::outputs(self.found).map_err(|error| error.to_string())?;
-        let frames = worker::audio::pipeline::frames(video.frame_rate.frame_to_ns(video.frames));
+        let outputs = worker::jobs::audio::pipeline::outputs(self.found)
+            .map_err(|error| error.to_string())?;
+        let frames =
+            worker::jobs::audio::pipeline::frames(video.frame_rate.frame_to_ns(video.frames));
         let task = Task::Audio(AudioTask {
             probe: self.found.clone(),
             outputs: outputs.clone(),
@@ -334,7 +335,8 @@ impl<'a> Rendered<'a> {
             return Err(format!("starts at {:?}", start(&made.facts)));
         }
         let tracks = (0..).zip(&found.audio);
-        let tracks = tracks.filter(|(_, track)| worker::elements::is_audio_decodable(&track.codec));
+        let tracks =
+            tracks.filter(|(_, track)| worker::decode::elements::is_audio_decodable(&track.codec));
         let tracks: Vec<usize> = tracks.map(|(number, _)| number).collect();
         let streams = Streams::of_result(file, true, tracks.len());
         Ok(Some(Part {
@@ -361,7 +363,7 @@ impl<'a> Rendered<'a> {
     /// Renders a subclip from the middle of the video.
     fn subclip(self, mode: Mode) -> Result<Option<Part<'a>>, String> {
         let is_compared = mode == Mode::Encode || self.compares_copies();
-        if !is_compared || worker::subclip::pipeline::offered(mode, self.found).is_err() {
+        if !is_compared || worker::jobs::subclip::pipeline::offered(mode, self.found).is_err() {
             return Ok(None);
         }
         let frames = self.found.video.frames;

@@ -55,7 +55,7 @@ fn short(machine: &Machine, name: &str, caps: &str, encoder: &str) -> (PathBuf, 
 
 fn proxy(probe: &Probe, preset: &str) -> Task {
     let preset = Preset::built_in().into_iter().find(|it| it.name == preset);
-    let task = worker::proxy::pipeline::task(probe, &preset.expect("built in"), None, 2);
+    let task = worker::jobs::proxy::pipeline::task(probe, &preset.expect("built in"), None, 2);
     Task::Proxy(Box::new(task.expect("supported")))
 }
 
@@ -376,7 +376,7 @@ fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
     let rendered = machine.render(&input, &task, Some(&gpu));
     assert_eq!(usage(&rendered), [frames, 0, 2 * frames]);
     let mut held = Vec::new();
-    for (session, expected) in [(0, "Failed to open"), (1, worker::gpu::NO_SESSION)] {
+    for (session, expected) in [(0, "Failed to open"), (1, worker::jobs::gpu::NO_SESSION)] {
         let file = std::fs::File::open(machine.path(&format!("driver/sessions/{session}")));
         let file = file.expect("a session");
         file.lock().expect("free");

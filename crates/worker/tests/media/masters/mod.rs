@@ -68,7 +68,7 @@ impl Source {
         let mut found = Format::of(&proxy.facts);
         found.is_encoded = true;
         found.bit_depth = found.bit_depth.min(10);
-        let predicted = worker::proxy::format::of(&self.probe, preset.codec);
+        let predicted = worker::jobs::proxy::format::of(&self.probe, preset.codec);
         assert_eq!(found, predicted, "{name}");
 
         let kept = self.folder.path().join(&proxy.object.name);

@@ -29,7 +29,8 @@ fn encode(source: &Source, preset: &Preset, frames: FrameRange) -> PathBuf {
     let folder = tempfile::tempdir_in(&source.folder)
         .expect("writable")
         .keep();
-    let proxy = worker::proxy::pipeline::task(&source.probe, preset, None, 2).expect("offered");
+    let proxy =
+        worker::jobs::proxy::pipeline::task(&source.probe, preset, None, 2).expect("offered");
     let task = Task::Subclip(SubclipTask {
         output: SubclipOutput::Preset(Box::new(proxy)),
         ..samples::subclip_task(source.probe.clone(), frames, Mode::Encode)

@@ -84,7 +84,8 @@ impl Case {
         let preset = presets.find(|preset| preset.name == "prores-proxy");
         let (_folder, file, _) = proxy(path, probe, &preset.expect("built in")).expect(&name);
         outputs.push(self.with_audio("proxy", file, all));
-        let is_offered = |mode: &Mode| worker::subclip::pipeline::offered(*mode, probe).is_ok();
+        let is_offered =
+            |mode: &Mode| worker::jobs::subclip::pipeline::offered(*mode, probe).is_ok();
         let modes = MODES.into_iter().filter(is_offered);
         outputs.extend(modes.map(|mode| self.subclip(mode, folder.path())));
         self.compare(&outputs);

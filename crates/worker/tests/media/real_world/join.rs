@@ -202,7 +202,7 @@ impl Card {
 
         let mut presets = Preset::built_in().into_iter();
         let preset = presets.find(|preset| preset.name == "prores-proxy");
-        let task = worker::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 1);
+        let task = worker::jobs::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 1);
         let (manifest, folder) = self.render(&Task::Proxy(Box::new(task.expect("offered"))));
         let proxy = folder.join(manifest.proxy.expect("a proxy").object.name);
         let mut files = vec![("proxy".to_owned(), proxy, all)];

@@ -154,7 +154,7 @@ fn check(input: &Path, expected: &[Quarters]) -> Probe {
 /// The message with which a file is refused.
 fn refusal(filename: &str, bytes: &[u8]) -> String {
     let folder = folder();
-    let result = worker::probe::run(&samples::probe_request(
+    let result = worker::jobs::probe::run(&samples::probe_request(
         &write(&folder, "original", bytes),
         filename,
     ));
@@ -447,7 +447,8 @@ fn other_images_are_refused_with_the_reason() {
         &encoded("png", &quartered(16, 16), &[], &[]),
     );
     let still = probe(&still).expect("readable");
-    let error = worker::subclip::pipeline::offered(Mode::Encode, &still).expect_err("a still");
+    let error =
+        worker::jobs::subclip::pipeline::offered(Mode::Encode, &still).expect_err("a still");
     assert!(error.to_string().contains("still image"), "{error}");
 }
 

@@ -14,7 +14,7 @@ use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::sequence::name::Pattern;
 use protocol::worker::Task;
 use tempfile::TempDir;
-use worker::sequence::{self, Error, Folder, Mount, Source};
+use worker::source::sequence::{self, Error, Folder, Mount, Source};
 
 use crate::render::{joined, ladder, probe, rendered};
 

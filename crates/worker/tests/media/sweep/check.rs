@@ -130,7 +130,7 @@ fn render(source: &Path, probe: &Probe) {
         end: probe.video.frames,
     };
     let mut modes = [Mode::Encode, Mode::Smart, Mode::Instant].into_iter();
-    let mode = modes.find(|mode| worker::subclip::pipeline::offered(*mode, probe).is_ok());
+    let mode = modes.find(|mode| worker::jobs::subclip::pipeline::offered(*mode, probe).is_ok());
     let mode = mode.expect("a subclip mode is offered");
     let (_subclip_folder, subclip) =
         crate::subclips::cut(source, probe, frames, mode).expect("a subclip");

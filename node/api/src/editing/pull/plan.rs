@@ -25,7 +25,7 @@ use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::preset::template::Values;
 use protocol::subclip::Clock;
-use worker::subclip::method::can_pull;
+use worker::jobs::subclip::method::can_pull;
 
 use super::events::{Cause, Cut, Event};
 use super::invalid;

@@ -226,7 +226,7 @@ async fn units(
 /// Drops the segments that are neither audible nor pre-roll. A synced recording can be hours longer
 /// than its video.
 fn trim(audio: &mut Concat, timing: &mut Timing) {
-    let samples = worker::audio::pipeline::samples(timing.rate.frame_to_ns(timing.frames));
+    let samples = worker::jobs::audio::pipeline::samples(timing.rate.frame_to_ns(timing.frames));
     let start = timing.audio_start;
     audio.segments.retain(|segment| {
         start.saturating_add_unsigned(segment.ticks.end) > -i64::from(AAC_FRAME)

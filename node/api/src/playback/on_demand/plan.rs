@@ -10,7 +10,7 @@ use node_storage::playlists::{self, Building};
 use protocol::media::manifest::TrackKind;
 use protocol::media::probe::Probe;
 use protocol::worker::{AudioOutput, AudioTask};
-use worker::audio::pipeline as audio;
+use worker::jobs::audio::pipeline as audio;
 
 use crate::error::Error;
 use crate::state::Api;

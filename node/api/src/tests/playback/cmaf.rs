@@ -17,8 +17,8 @@ use protocol::media::manifest::{Manifest, Segment, Still, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::time::Timestamp;
 use testkit::{commands, samples};
-use worker::audio::pipeline as audio;
-use worker::ladder::cmaf::{self, Coding, Colour, Media, Sample};
+use worker::jobs::audio::pipeline as audio;
+use worker::write::cmaf::{self, Coding, Colour, Media, Sample};
 
 use crate::tests::*;
 

@@ -156,7 +156,7 @@ fn avc_intra_needs_its_parameter_sets_only_in_the_first_frame() {
 
         let master = |source: &Source| {
             let preset = Preset::master(EditCodec::Prores422);
-            let proxy = worker::proxy::pipeline::task(&source.probe, &preset, None, 1);
+            let proxy = worker::jobs::proxy::pipeline::task(&source.probe, &preset, None, 1);
             let output = SubclipOutput::Preset(proxy.expect("it is offered").into());
             let export = Export::render(
                 &source.path,

@@ -18,7 +18,7 @@ use protocol::preset::{EditCodec, Preset};
 use protocol::subclip::{Clock, Method, Mode};
 use protocol::worker::SubclipOutput;
 use testkit_base::samples;
-use worker::subclip::method;
+use worker::jobs::subclip::method;
 
 use self::export::{Decoded, Export, task};
 use super::sample::TestVideo;
@@ -376,7 +376,8 @@ fn a_preset_encodes_frames_that_could_be_copied() {
     let (path, frames) = (table::file("dnxhr.mxf"), range(3, 6));
     let source = probe(&path).expect("a good file");
     let preset = Preset::master(EditCodec::Prores422);
-    let proxy = worker::proxy::pipeline::task(&source, &preset, None, 1).expect("it is offered");
+    let proxy =
+        worker::jobs::proxy::pipeline::task(&source, &preset, None, 1).expect("it is offered");
     let task = task(
         &source,
         frames,

@@ -135,7 +135,7 @@ fn check_skipped(source: &Source, tracks: u16, skipped: u16, why: &str) {
     if kept.is_empty() {
         assert!(probe.audio.is_empty(), "{name}");
     } else {
-        let outputs = worker::audio::pipeline::outputs(probe).expect(name);
+        let outputs = worker::jobs::audio::pipeline::outputs(probe).expect(name);
         assert_eq!(outputs[0].tracks, kept, "{name}");
         assert!(peak(&source.rendition()) > 0.2, "{name}");
     }

@@ -99,7 +99,7 @@ impl Job {
         let preset = presets
             .find(|preset| preset.name == name)
             .expect("built in");
-        let task = worker::proxy::pipeline::task(probe, &preset, None, 2).expect("supported");
+        let task = worker::jobs::proxy::pipeline::task(probe, &preset, None, 2).expect("supported");
         Self {
             name,
             task: Task::Proxy(Box::new(task)),

@@ -127,7 +127,8 @@ impl Source {
         outputs.push(Output::new("proxy", file.clone(), Some(file), expected));
 
         let (start, end) = (expected.len() / 8, expected.len());
-        let is_offered = |mode: &Mode| worker::subclip::pipeline::offered(*mode, &found).is_ok();
+        let is_offered =
+            |mode: &Mode| worker::jobs::subclip::pipeline::offered(*mode, &found).is_ok();
         for mode in [Mode::Smart, Mode::Instant].into_iter().filter(is_offered) {
             // A copy has the source's own frames, without repeats.
             if mode == Mode::Smart || expected.is_sorted_by(|a, b| a < b) {

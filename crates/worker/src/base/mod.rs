@@ -1,0 +1,8 @@
+//! GStreamer plumbing that knows nothing of media files or jobs.
+
+pub mod cpu_wait;
+pub(crate) mod installed;
+pub(crate) mod parser_log;
+pub mod pipeline;
+pub mod preload;
+pub(crate) mod subclass;

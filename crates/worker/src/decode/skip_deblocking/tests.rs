@@ -1,0 +1,157 @@
+//! Tests the rewritten streams with x265 and the real decoder.
+
+use testkit_base::probe::ProbeBuilder;
+
+use super::*;
+use crate::base::pipeline::{Pipeline, Running};
+
+const FRAMES: usize = 13;
+
+/// The output of `elements` for a video that x265 encodes with `options`.
+fn samples(options: &str, elements: &str) -> Vec<gst::Sample> {
+    gst::init().unwrap();
+    let text = format!(
+        "videotestsrc num-buffers={FRAMES} pattern=zone-plate kx2=9 ky2=9 kt=3 kxt=9 ! \
+         video/x-raw,format=I420,width=320,height=256 ! \
+         x265enc option-string=frame-threads=1:bframes=3:b-adapt=0:scenecut=0:{options} \
+         qp=36 log-level=none ! h265parse ! video/x-h265,stream-format=hvc1 ! {elements} ! \
+         appsink name=sink0 sync=false async=false wait-on-eos=false"
+    );
+    let running = Running::build(&Pipeline { text }).unwrap();
+    let sink = running.sink(0).unwrap();
+    running.play().unwrap();
+    let next = || sink.try_pull_sample(gst::ClockTime::from_seconds(30));
+    let samples: Vec<_> = std::iter::from_fn(next).take(FRAMES).collect();
+    assert_eq!(samples.len(), FRAMES, "{options}");
+    samples
+}
+
+fn bytes(sample: &gst::Sample) -> Vec<u8> {
+    sample.buffer().unwrap().map_readable().unwrap().to_vec()
+}
+
+#[test]
+fn only_non_reference_frames_change_and_only_slightly() {
+    let skipping = format!("avdec_h265 name={}", Pipeline::SKIP_DEBLOCKING);
+    for options in [
+        "sao=1",
+        "sao=0:slices=2",
+        "wpp=0:deblock=1,-1:temporal-mvp=0",
+        "weightb=1:ref=4",
+        "temporal-layers=1",
+        "hash=1",
+    ] {
+        let [exact, fast] = ["avdec_h265", &skipping].map(|decoder| samples(options, decoder));
+        let mut changed = Vec::new();
+        for (frame, (exact, fast)) in exact.iter().zip(&fast).enumerate() {
+            let (exact, fast) = (bytes(exact), bytes(fast));
+            let differences = exact.iter().zip(&fast).map(|(a, b)| a.abs_diff(*b));
+            let sum: usize = differences.map(usize::from).sum();
+            assert!(sum < exact.len() / 2, "{options}, frame {frame}: {sum}");
+            changed.extend((sum > 0).then_some(frame));
+        }
+        // In a pyramid of three B-frames, the odd frames are the non-reference ones.
+        let is_expected = !changed.is_empty() && changed.iter().all(|frame| frame % 2 == 1);
+        assert!(is_expected, "{options}: {changed:?}");
+    }
+}
+
+#[test]
+fn damaged_headers_cause_no_panic() {
+    let samples = samples("weightb=1", "identity");
+    let caps = samples[0].caps().unwrap();
+    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
+    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let mut rewriter = rewriter_for(caps).unwrap();
+    let mut frames = samples.iter().map(bytes);
+    let frame = frames.find(|frame| rewriter.rewrite(frame).is_some());
+    let frame = frame.unwrap();
+    let flipped = |bytes: &[u8], bit: usize| {
+        let mut bytes = bytes.to_vec();
+        let at = bit / 8 % bytes.len();
+        bytes[at] ^= 1 << (bit % 8);
+        bytes
+    };
+    for bit in 0..1200 {
+        rewriter.rewrite(&flipped(&frame, bit));
+        Rewriter::new(&flipped(&hvcc, bit)).and_then(|mut damaged| damaged.rewrite(&frame));
+    }
+    assert_eq!(rewriter.rewrite(&frame[..frame.len() - 1]), None);
+}
+
+/// A stream's caps, its SPS and PPS, and the two slices of a non-reference frame.
+fn units() -> (gst::Caps, [Vec<u8>; 4]) {
+    let samples = samples("slices=2", "identity");
+    let caps = samples[0].caps().unwrap().to_owned();
+    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
+    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let [sps, pps] = [33, 34].map(|kind| {
+        // The array has one entry: a length below 256, and a NAL unit.
+        let is_array =
+            |it: &[u8]| it[0] & 63 == kind && it[1..4] == [0, 1, 0] && it[5] == kind << 1;
+        let at = hvcc.windows(6).position(is_array).unwrap();
+        hvcc[at + 5..][..hvcc[at + 4].into()].to_vec()
+    });
+    let mut rewriter = rewriter_for(&caps).unwrap();
+    let mut frames = samples.iter().map(bytes);
+    let frame = frames.find(|it| rewriter.rewrite(it).is_some()).unwrap();
+    let (length, rest) = frame.split_first_chunk().unwrap();
+    let (first, rest) = rest.split_at(u32::from_be_bytes(*length) as usize);
+    (caps, [sps, pps, first.to_vec(), rest[4..].to_vec()])
+}
+
+fn frame(units: &[&[u8]]) -> Vec<u8> {
+    let length = |unit: &[u8]| u32::try_from(unit.len()).unwrap().to_be_bytes();
+    let units = units.iter().map(|unit| [&length(unit), *unit].concat());
+    units.flatten().collect()
+}
+
+#[test]
+fn a_frame_stays_unchanged_unless_one_pps_fits_all_its_slices() {
+    let (caps, [_, pps, first, second]) = units();
+    let mut rewriter = rewriter_for(&caps).unwrap();
+    let mut is_rewritten = |units: &[&[u8]]| rewriter.rewrite(&frame(units)).is_some();
+    assert!(is_rewritten(&[&pps, &first, &second]));
+    assert!(!is_rewritten(&[&second]));
+    assert!(!is_rewritten(&[&first, &second, &first, &second]));
+    assert!(!is_rewritten(&[&first, &second, &pps]));
+    assert!(is_rewritten(&[&first, &second]));
+}
+
+#[test]
+fn rewriting_stops_if_the_decoder_may_have_other_parameter_sets() {
+    let (caps, [sps, pps, first, second]) = units();
+    let slices = frame(&[&first, &second]);
+    let mut second_layer = pps.clone();
+    second_layer[1] |= 1 << 3;
+    let mut screen_content = sps;
+    screen_content[3] = 9;
+    for cause in [
+        frame(&[&second_layer]),
+        frame(&[&screen_content]),
+        [&frame(&[&pps]), &slices[..9]].concat(),
+    ] {
+        let mut stream = Stream::default();
+        // Repeated caps must not restore the parameter sets in them.
+        let mut rewrite = |frame: &[u8]| {
+            stream.set_caps(&caps);
+            stream.rewriter.as_mut().unwrap().rewrite(frame)
+        };
+        assert!(rewrite(&slices).is_some());
+        rewrite(&cause);
+        assert_eq!(rewrite(&slices), None);
+    }
+}
+
+#[test]
+fn the_filter_is_skipped_only_at_half_the_size_or_less() {
+    let mut video = ProbeBuilder::new(3840, 2160, 60).build().video;
+    let size = |width, height| Resolution { width, height };
+    assert!(!applies(&video, size(1920, 1080)));
+    "hevc".clone_into(&mut video.codec);
+    assert!(applies(&video, size(1920, 1080)) && !applies(&video, size(2560, 1440)));
+    video.rotation = 90;
+    assert!(applies(&video, size(1080, 1920)) && !applies(&video, size(1920, 1080)));
+    "tff".clone_into(&mut video.field_order);
+    assert!(!applies(&video, size(1080, 1920)));
+}

@@ -1,0 +1,166 @@
+//! Probes camera raw files by querying the GStreamer element that reads them.
+
+use std::time::Duration;
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::media::Resolution;
+use protocol::media::audio_roles::AudioChoice;
+use protocol::media::field_order::FieldOrderSource;
+use protocol::media::probe::{
+    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
+    Web, display_size,
+};
+use protocol::media::timecode::Timecode;
+
+use super::first_frame;
+use super::video_format;
+use crate::base::cpu_wait::Timeout;
+use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::decode::colour::Signals;
+use crate::source::camera_raw::{self, VIDEO_TRACK};
+use crate::source::check::{Refusal, check_dimensions, check_time};
+
+/// Time limit for the first buffer of a track.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Probes the file at `path`, which has this raw format.
+pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
+    let source = camera_raw::element(format, path, VIDEO_TRACK)?;
+    let first = first_sample(&source)?;
+    let undecodable = |why: &str| {
+        let codec = format.to_uppercase();
+        Refusal::Undecodable { codec }.with_detail(why)
+    };
+    let frame = first_frame::describe(&first);
+    let frame = frame.ok_or_else(|| undecodable("the first frame has no format"))?;
+    check_dimensions(frame.width, frame.height)?;
+    let rate = first.caps_owned();
+    let rate = rate.and_then(|caps| video_format::field_fraction(&caps, "framerate"));
+    let rate = rate.ok_or_else(|| undecodable("its caps have no frame rate"))?;
+    let frames = source.property::<u64>("frames");
+    if frames == 0 {
+        return Err(Refusal::NoFrames.into());
+    }
+    let duration_ns = rate.frame_to_ns(frames);
+    check_time(rate, duration_ns)?;
+    let coded = Resolution {
+        width: frame.width,
+        height: frame.height,
+    };
+    let text = |name: &str| source.property::<Option<String>>(name);
+    let timecode = text("timecode").filter(|text| Timecode::parse(text, rate).is_ok());
+    let reel = text("reel");
+    let tracks = source.property::<u32>("audio-tracks");
+    let audio =
+        (1..=tracks).map(|track| probe_audio_track(path, format, VIDEO_TRACK + track, duration_ns));
+    let mut probe = Probe {
+        container: format.to_owned(),
+        web: Web::default(),
+        video: VideoTrack {
+            codec: "raw".to_owned(),
+            coded,
+            display: display_size(coded, frame.pixel_aspect, 0),
+            pixel_aspect: frame.pixel_aspect,
+            rotation: 0,
+            frame_rate: rate,
+            variable_frame_rate: false,
+            frames,
+            duration_ns,
+            bit_depth: frame.bit_depth,
+            chroma: frame.chroma.to_owned(),
+            field_order: "progressive".to_owned(),
+            hdr: false,
+            colorimetry: String::new(),
+            colour: frame.colour,
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
+            held_frames: 0,
+            resolved_colour: None,
+            field_order_source: Some(FieldOrderSource::Bitstream),
+            random_access: true,
+        },
+        audio: audio.collect::<Result<_, _>>()?,
+        timecode: timecode.map(|text| SourceTimecode {
+            drop_frame: text.contains(';'),
+            text,
+            source: "tag".to_owned(),
+        }),
+        found: Found {
+            audio_choice: Some(AudioChoice::default()),
+            parts: 0,
+            reel_source: reel.as_ref().map(|_| format.to_owned()),
+            keyframes: Keyframes::of(keyframes(frames), frames),
+            recording: Recording {
+                camera: text("camera"),
+                ..Recording::default()
+            },
+            ..Default::default()
+        },
+        reel,
+        notices: Vec::new(),
+        warnings: Vec::new(),
+        subtitles: Vec::new(),
+    };
+
+    let signals = Signals {
+        bitstream: video_format::decoder_tags(&frame),
+        ..Signals::default()
+    };
+    video_format::set_colour(&mut probe.video, signals);
+    Ok(probe)
+}
+
+/// Lists all frames, because every camera raw frame is a keyframe.
+pub(crate) fn keyframes(frames: u64) -> Vec<u32> {
+    (0..u32::try_from(frames).unwrap_or(u32::MAX)).collect()
+}
+
+fn probe_audio_track(
+    path: &str,
+    format: &str,
+    track: u32,
+    duration_ns: u64,
+) -> Result<AudioTrack, Failure> {
+    let source = camera_raw::element(format, path, track)?;
+    let first = first_sample(&source)?;
+    let info = first
+        .caps()
+        .and_then(|caps| gst_audio::AudioInfo::from_caps(caps).ok());
+    let info = info.ok_or_else(|| internal("an audio track is not raw audio"))?;
+    let channels = u16::try_from(info.channels()).unwrap_or(u16::MAX);
+    let layout = match channels {
+        1 => "mono",
+        2 => "stereo",
+        _ => "",
+    };
+    Ok(AudioTrack {
+        codec: "pcm".to_owned(),
+        channels,
+        sample_rate: info.rate(),
+        duration_ns,
+        layout: layout.to_owned(),
+        sample_bits: u16::try_from(info.depth()).unwrap_or(0),
+        ..AudioTrack::default()
+    })
+}
+
+/// The first buffer of a track, with its caps.
+fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
+    let text = format!(
+        "queue name={} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
+        Pipeline::ENTRY,
+        Pipeline::sink(0),
+    );
+    let running = Running::with_source(&Pipeline { text }, source, Pipeline::ENTRY)?;
+    let sink = running.sink(0)?;
+    running.play()?;
+    let mut timeout = Timeout::after(TIMEOUT);
+    while !timeout.has_expired() && !sink.is_eos() {
+        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
+            return Ok(sample);
+        }
+        running.poll_bus()?;
+    }
+    Err(Refusal::NoFrames.with_detail("the camera raw decoder produced no frames"))
+}
