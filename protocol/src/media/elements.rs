@@ -45,8 +45,7 @@ pub enum Feature {
 const TABLE: &[(Purpose, &str)] = &[
     (Always, "appsink appsrc capsfilter capssetter fakesink"),
     (Always, "filesrc identity queue tee typefind"),
-    (Always, "videoconvert videocrop videoflip"),
-    (Always, "videoscale videotestsrc jpegenc"),
+    (Always, "videoconvert videotestsrc jpegenc"),
     (Always, "audioconvert audioresample avenc_aac avdec_aac"),
     (Always, "x264enc h264parse avdec_h264"),
     (For(Feature::Deinterlacing), "deinterlace"),
