@@ -23,6 +23,7 @@ pub mod time;
 pub mod media;
 
 pub mod fields;
+pub mod file;
 pub mod grade;
 pub mod marker;
 pub mod preset;

@@ -1,10 +1,11 @@
-//! Applies the edit proxy rules on the leader.
+//! Applies the edit proxy rules on the leader, and replaces outdated files.
 //!
 //! Scans the catalogue for videos that a rule is due for, and proposes the commands that apply it.
 
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
+use catalog::editing::file::Replacer;
 use catalog::editing::proxy_rule::{ApplyRule, RuleCommand};
 use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
@@ -19,9 +20,20 @@ use super::{Error, Handle};
 /// scan, which is slow in a large library.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
 
+/// The pause between searches for outdated files. Each reads only what has changed since the last.
+const REPLACE_PAUSE: Duration = Duration::from_millis(500);
+
 /// Runs until `shutdown`. Idle unless the node is the leader.
 pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
-    leader_task::run(catalog, Scanner { pause: PAUSE.0 }, shutdown)
+    let rules = leader_task::run(
+        catalog.clone(),
+        Scanner { pause: PAUSE.0 },
+        shutdown.clone(),
+    );
+    let files = leader_task::run(catalog, OutdatedFiles::default(), shutdown);
+    Box::pin(async move {
+        tokio::join!(rules, files);
+    })
 }
 
 struct Scanner {
@@ -48,6 +60,40 @@ impl LeaderTask for Scanner {
 
     fn reset(&mut self) {
         self.pause = PAUSE.0;
+    }
+}
+
+#[derive(Default)]
+struct OutdatedFiles(Replacer);
+
+impl LeaderTask for OutdatedFiles {
+    type Error = Error;
+    const NAME: &'static str = "outdated files";
+    const BACKOFF: Option<Duration> = Some(PAUSE.0);
+
+    fn next(&self, _: &Handle) -> Next {
+        if self.0.has_backlog() {
+            return Next::After(REPLACE_PAUSE);
+        }
+        Next::OnChange {
+            pause: REPLACE_PAUSE,
+            within: Duration::MAX,
+        }
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Error> {
+        // After an error, the next step starts with a new search.
+        let mut replacer = std::mem::take(&mut self.0);
+        for command in replacer.step(catalog.read(Catalog::clone)) {
+            catalog.propose(Caller::Node, command).await?;
+        }
+
+        self.0 = replacer;
+        Ok(())
+    }
+
+    fn reset(&mut self) {
+        *self = Self::default();
     }
 }
 

@@ -233,6 +233,9 @@ pub enum Command {
     /// Gives a subclip the original's quality or a preset, which invalidates its rendered file.
     #[since(6)]
     SetSubclipQuality(SetSubclipQuality) = 60,
+    /// Splits and replaces rendered files.
+    #[since(7)]
+    File(crate::editing::file::FileCommand) = 61,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

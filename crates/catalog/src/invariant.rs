@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{NodeId, ProjectId};
+use protocol::id::{NodeId, ProjectId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::name::folded;
@@ -10,6 +10,7 @@ use protocol::transcript::TranscriptId;
 
 use super::Catalog;
 use crate::cluster::node::Role;
+use crate::editing::file::Files;
 use crate::library::folder::FOLDER_DEPTH_MAX;
 use crate::library::video::Status;
 use crate::render::file_pieces::Join;
@@ -378,7 +379,7 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
         if generation.is_of_pieces() {
             continue;
         }
-        if generation.has_recipe() {
+        if generation.stringout.is_some() {
             if generation.stage != Stage::Retired {
                 let has_video = catalog.video(generation.video).is_some();
                 found.require(has_video, "a generation with a recipe has its video", id);
@@ -401,12 +402,8 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
             }
             continue;
         }
-        if generation.is_of_subclip() {
-            subclip_file_is_consistent(catalog, generation, found);
-            continue;
-        }
-        if generation.is_of_proxy() {
-            proxy_file_is_consistent(catalog, generation, found);
+        if generation.is_of_subclip() || generation.is_of_proxy() {
+            file_is_consistent(catalog, generation, found);
             continue;
         }
         if let Some(source) = generation.on_demand() {
@@ -537,32 +534,58 @@ fn on_demand_render_is_consistent(
     }
 }
 
-fn subclip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
-    let id = generation.id;
-    let subclip = catalog.subclip_of_generation(id);
-    let pointed_to = match generation.stage {
-        Stage::Building => subclip.is_some_and(|subclip| subclip.rendering == Some(id)),
-        Stage::Published => {
-            subclip.is_some_and(|subclip| subclip.rendered == Some(id)) && generation.is_whole()
-        }
-        Stage::Retired => subclip.is_none(),
-    };
+fn file_is_consistent(catalog: &Catalog, file: &Generation, found: &mut Violations) {
+    let id = file.id;
     found.require(
-        pointed_to,
-        "a subclip refers to exactly those of its generations that are not retired",
+        file.units.len() == 1 && file.pieces.len() == 1,
+        "a file is one unit",
         id,
     );
-    let expected = subclip.map(|subclip| subclip.frames);
-    found.require(
-        generation.units.len() == 1
-            && generation.pieces.len() == 1
-            && expected.is_none_or(|frames| generation.pieces[0] == frames),
-        "the file of a subclip is one unit with the subclip's frames",
-        id,
-    );
-    if generation.stage != Stage::Retired {
-        units_and_jobs_agree(catalog, generation, found);
+    if file.stage == Stage::Retired {
+        found.require(!catalog.is_referred_to(id), "a retired file is unused", id);
+        return;
     }
+
+    found.require(
+        catalog.video(file.video).is_some() && (file.pull.is_some() || catalog.is_referred_to(id)),
+        "a file that is not retired has its video, and a reference or a pull",
+        id,
+    );
+    let stored = file.file.as_ref().map(|file| &file.spec);
+    found.require(
+        stored.is_some() == catalog.level().stores_specs()
+            && stored.is_none_or(|spec| spec.video == file.video),
+        "a file stores its specification",
+        id,
+    );
+    units_and_jobs_agree(catalog, file, found);
+}
+
+/// Checks the files of a subclip or a proxy of `video`.
+fn files_are_consistent(catalog: &Catalog, video: VideoId, files: &Files, found: &mut Violations) {
+    for (id, stage) in [
+        (files.rendering, Stage::Building),
+        (files.rendered, Stage::Published),
+    ] {
+        let Some(id) = id else { continue };
+        let file = catalog.generation(id).filter(|it| it.video == video);
+        found.require(
+            file.is_some_and(|it| it.stage == stage && (stage == Stage::Building || it.is_whole())),
+            "a reference has files of its video, one unfinished and one published at most",
+            id,
+        );
+    }
+
+    let file = files.rendering.and_then(|id| catalog.generation(id));
+    let is_pending = file.is_some_and(|it| it.units.values().any(|it| *it == UnitState::Pending));
+    let job = files.rendering.and_then(|id| catalog.job_of_file(id));
+    let is_busy =
+        job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
+    found.require(
+        is_busy == (is_pending && files.failure.is_none()),
+        "a pending file has an active job, and a failed one has none",
+        video,
+    );
 }
 
 fn subclips_are_consistent(catalog: &Catalog, found: &mut Violations) {
@@ -579,57 +602,19 @@ fn subclips_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "nothing is newer than the newest entry",
             subclip.id,
         );
-        let generations = [subclip.rendering, subclip.rendered];
-        for generation in generations.into_iter().flatten() {
-            let generation = catalog.generation(generation);
+        files_are_consistent(catalog, subclip.video, &subclip.files(), found);
+        for file in subclip
+            .files()
+            .ids()
+            .filter_map(|id| catalog.generation(id))
+        {
             found.require(
-                generation.is_some_and(|g| g.is_of_subclip() && g.video == subclip.video),
-                "a subclip points to a file of its own",
+                file.is_of_subclip()
+                    && (file.pieces == [subclip.frames] || catalog.is_outdated(file.id)),
+                "the current file of a subclip has the subclip's frames",
                 subclip.id,
             );
         }
-        let pending = subclip.rendering.and_then(|id| catalog.generation(id));
-        let pending = pending.is_some_and(|generation| {
-            generation
-                .units
-                .values()
-                .any(|state| *state == UnitState::Pending)
-        });
-        let job = subclip
-            .rendering
-            .and_then(|id| catalog.job_of_subclip(subclip.video, id));
-        let busy =
-            job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
-        found.require(
-            busy == (pending && subclip.failure.is_none()),
-            "a pending subclip has an active job, and a failed one has none",
-            subclip.id,
-        );
-    }
-}
-
-fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
-    let id = generation.id;
-    let proxy = catalog.proxy_of_generation(id);
-    let pointed_to = match generation.stage {
-        Stage::Building => proxy.is_some_and(|proxy| proxy.rendering == Some(id)),
-        Stage::Published => {
-            proxy.is_some_and(|proxy| proxy.rendered == Some(id)) && generation.is_whole()
-        }
-        Stage::Retired => proxy.is_none(),
-    };
-    found.require(
-        pointed_to,
-        "an edit proxy refers to exactly those of its generations that are not retired",
-        id,
-    );
-    found.require(
-        generation.units.len() == 1 && generation.pieces.len() == 1,
-        "the file of an edit proxy is one unit",
-        id,
-    );
-    if generation.stage != Stage::Retired {
-        units_and_jobs_agree(catalog, generation, found);
     }
 }
 
@@ -646,23 +631,7 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "an edit proxy is rendered or being rendered",
             proxy.id,
         );
-        let pending = proxy.rendering.and_then(|id| catalog.generation(id));
-        let pending = pending.is_some_and(|generation| {
-            generation
-                .units
-                .values()
-                .any(|state| *state == UnitState::Pending)
-        });
-        let job = proxy
-            .rendering
-            .and_then(|id| catalog.job_of_proxy(proxy.video, id));
-        let busy =
-            job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
-        found.require(
-            busy == (pending && proxy.failure.is_none()),
-            "a pending edit proxy has an active job, and a failed one has none",
-            proxy.id,
-        );
+        files_are_consistent(catalog, proxy.video, &proxy.files(), found);
     }
 }
 

@@ -309,6 +309,7 @@ impl Catalog {
             Command::InPlace(command) => self.change_in_place(context, command),
             Command::SyncedAudio(command) => self.change_audio_sync(context, command),
             Command::SetColourTransform(command) => self.set_colour_transform(context, command),
+            Command::File(command) => self.change_files(context, command),
             Command::Pull(command) => self.change_pulls(context, command),
             Command::SetSubclipQuality(command) => self.set_subclip_quality(context, &command),
             Command::SetGrade(command) => self.set_grade(context, command),

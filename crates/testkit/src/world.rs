@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use catalog::cluster::node::Node;
 use catalog::command::{JobResult, UnitTotals};
+use catalog::editing::file::Replacer;
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::invariant;
 use catalog::library::bins::{CreateBin, RenameBin};
@@ -16,6 +17,7 @@ use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::{Job, Kind, State};
+use catalog::render::scheduler::{Decision, View};
 use catalog::review::comment::{ChangeComment, ChangeReply, CreateComment, CreateReply};
 use catalog::review::{OrderSubclips, ReviewCommand};
 use catalog::upload::card::{AddFile, CardCommand};
@@ -72,6 +74,19 @@ impl World {
         };
         self.log.push((stamp, command.clone()));
         self.catalog.apply(stamp, command)
+    }
+
+    /// Replaces outdated files and splits queued ones, as the leader does while all nodes are online.
+    pub fn lead_files(&mut self, at: Timestamp) {
+        for command in Replacer::default().step(self.catalog.clone()) {
+            self.apply(at, command).reply.expect("it is due");
+        }
+
+        let view = View::of(&self.catalog, &fresh_reports(&self.catalog, at), at);
+        for plan in view.splits {
+            let command = Decision::Split(plan).into();
+            self.apply(at, command).reply.expect("it is queued");
+        }
     }
 
     pub fn assert_invariants(&self) {

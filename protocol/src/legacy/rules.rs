@@ -57,6 +57,9 @@ rules! {
     records_gamma = 7,
     /// Pulls and copied subclips have a reel and the source's metadata, which guests don't get.
     copies_metadata = 7,
+    /// A rendered file stores its specification, is shared by equal requests, and is split and
+    /// replaced by the leader.
+    stores_specs = 7,
     /// Stored job failures, and the reasons why a source is encoded, have today's words.
     rewords_texts = 7,
     /// A new cluster's first command raises its format level straight to this one.

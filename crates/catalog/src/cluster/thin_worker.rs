@@ -9,10 +9,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::cluster::settings::Settings;
+use protocol::file::LutSource;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, JobId, NodeId, ProxyId, SubclipId, VideoId};
 use protocol::job::Unit;
-use protocol::preset::Lut;
+use protocol::preset::{Lut, Preset};
 use protocol::time::Timestamp;
 
 use super::ca::CaState;
@@ -23,6 +24,7 @@ use crate::Catalog;
 use crate::archive::{Archive, ArchiveRecord};
 use crate::editing::audio_sync::{AudioSyncRecord, SyncedAudio};
 use crate::editing::colour_transform::{ColourTransform, TransformScope};
+use crate::editing::file::Reference;
 use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Subclip;
@@ -195,12 +197,20 @@ impl OwnWork {
         };
         self.take_unit(catalog, generation, unit);
         // A LUT can take over a megabyte, so only the jobs that apply one get it.
-        let preset = catalog.preset_of_generation(generation);
-        if let Some(lut) = preset.and_then(|preset| preset.lut) {
-            self.take_lut(catalog, lut);
+        let spec = catalog.spec_of(generation);
+        if let Some(LutSource::Uploaded(lut)) = spec.as_ref().and_then(|spec| spec.lut.as_ref()) {
+            self.take_lut(catalog, *lut);
         }
-        let applies_lut = preset.is_some() || catalog.recipe_of_job(job).is_some();
-        let video = catalog.video(job.video).filter(|_| applies_lut);
+        let preset = spec.as_ref().and_then(|spec| spec.preset());
+        if let Some(hash) = preset.and_then(Preset::logo_image)
+            && let Some(png) = catalog.logo(hash)
+        {
+            self.logos.insert(hash, Arc::clone(png));
+        }
+
+        let resolves_lut = (preset.is_some() && !self.level.stores_specs())
+            || catalog.recipe_of_job(job).is_some();
+        let video = catalog.video(job.video).filter(|_| resolves_lut);
         if let Some((transform, Some(of))) = video.and_then(|video| catalog.colour_transform(video))
         {
             if let ColourTransform::Lut(lut) = &transform {
@@ -324,16 +334,18 @@ impl OwnWork {
                     units: Units::default(),
                 });
         }
-        if let Some(subclip) = catalog.subclip_of_generation(file) {
-            self.subclips.insert(subclip.id, Arc::clone(subclip));
-        }
-        if let Some(proxy) = catalog.proxy_of_generation(file) {
-            if let Some(hash) = proxy.preset.logo_image()
-                && let Some(png) = catalog.logo(hash)
-            {
-                self.logos.insert(hash, Arc::clone(png));
+        // Without a stored specification, the worker resolves it from the file's reference.
+        match catalog.references_to(file).next() {
+            _ if self.level.stores_specs() => {}
+            Some(Reference::Subclip(id)) => {
+                self.subclips
+                    .extend(catalog.subclip(id).map(|it| (id, Arc::clone(it))));
             }
-            self.proxies.insert(proxy.id, Arc::clone(proxy));
+            Some(Reference::Proxy(id)) => {
+                self.proxies
+                    .extend(catalog.proxy(id).map(|it| (id, Arc::clone(it))));
+            }
+            None => {}
         }
     }
 

@@ -86,6 +86,7 @@ impl Command {
             | Self::Proxy(_)
             | Self::Rule(_)
             | Self::Pull(_)
+            | Self::File(_)
             | Self::Stringout(_)
             | Self::SyncedAudio(_)
             | Self::SetColourTransform(_)

@@ -3,6 +3,7 @@
 pub mod audio_sync;
 pub mod bulk_add;
 pub mod colour_transform;
+pub mod file;
 pub mod grade;
 pub mod lut;
 pub mod proxy;

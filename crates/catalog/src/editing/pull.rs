@@ -1,19 +1,18 @@
 //! Pure: pulled files: ranges of originals that are kept for a few days.
 //!
-//! A pulled file is a generation with a single unit, like a subclip's file. Nothing points to it: it
-//! is found by a hash of everything that affects its content. Pulls of the same range therefore
-//! share it, and a file of an original that has since changed is never served.
+//! A pull has no record of its own. It finds its files by their specifications, so it never gets an
+//! outdated one, and keeps each from being retired until it expires.
 
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::{BlobHash, GenerationId, VideoId};
-use protocol::job::Unit;
+use protocol::job::Priority;
 use protocol::media::FrameRange;
 use protocol::preset::Preset;
 use protocol::time::{Span, Timestamp};
 
+use super::file::{Choice, Status};
 use super::stringout::timeline::hash;
 use crate::Catalog;
 use crate::context::Context;
@@ -22,7 +21,7 @@ use crate::limits::PULLS_PER_VIDEO_MAX;
 use crate::outcome::{Rejection, Reply};
 use crate::rejection::Reason;
 use crate::render::generation::{Generation, Stage};
-use crate::render::job::{Job, Kind, State};
+use crate::render::job::Job;
 
 /// A pulled file expires this long after it was last requested.
 pub const KEPT: Span = Span::from_secs(3 * 24 * 3600);
@@ -30,10 +29,10 @@ pub const KEPT: Span = Span::from_secs(3 * 24 * 3600);
 /// running pull need no command.
 const RENEWED_BELOW: Span = Span::from_secs(2 * 24 * 3600);
 
-/// Describes the generation of a pulled file. Its only unit is a [`Unit::Subclip`], and its only
-/// piece is the requested range.
+/// Marks the generation of a file as pulled.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PulledFile {
+    /// Identifies a file that has no stored specification.
     pub key: BlobHash,
     /// The preset as it was when the file was requested; `None` if the frames are copied.
     pub preset: Option<Preset>,
@@ -58,15 +57,6 @@ pub struct RequestPull {
     pub preset: Option<String>,
 }
 
-/// Status of a pulled file; derived from its generation and its job.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Status {
-    Queued,
-    Rendering,
-    Ready,
-    Failed(Failure),
-}
-
 impl PulledFile {
     /// Whether a request at `now` would extend the file's life.
     pub fn needs_renewal(&self, now: Timestamp) -> bool {
@@ -82,8 +72,10 @@ impl Catalog {
         frames: FrameRange,
         preset: Option<&Preset>,
     ) -> Option<&Arc<Generation>> {
-        let key = self.pull_key(video, frames, preset);
-        self.generation(*self.index.generations.by_pull.get(&key)?)
+        let spec = || self.resolve(video, &Choice::of_pull(frames, preset), self.at());
+        let hash = self.unstored_pull_key(video, frames, preset);
+        let hash = hash.unwrap_or_else(|| spec().hash());
+        self.files_with(hash).find(|file| file.pull.is_some())
     }
 
     /// The generation `id`, if it is a pulled file of its video as that is now.
@@ -99,28 +91,18 @@ impl Catalog {
     pub fn pull_fingerprint(&self, video: &Video, preset: Option<&Preset>) -> BlobHash {
         let files = std::iter::once(video).chain(self.sources(video));
         let originals: Vec<_> = files.map(|file| file.blob).collect();
-        let encoding = preset.map(|preset| (preset, self.source_fingerprint(video.id)));
-        hash(&(originals, encoding))
-    }
-
-    pub fn status_of_pulled_file(&self, generation: &Generation) -> Status {
-        if generation.stage == Stage::Published {
-            return Status::Ready;
-        }
-        let Some(job) = self.job_of_subclip(generation.video, generation.id) else {
-            return Status::Rendering;
+        let inputs = |preset| {
+            if !self.level.stores_specs() {
+                return self.source_fingerprint(video.id);
+            }
+            // A client keeps its file if only the reel would follow a new name.
+            let choice = Choice {
+                counts_as_original: false,
+                ..Choice::of_pull(FrameRange::default(), Some(preset))
+            };
+            Some(self.resolve(video, &choice, self.at()).hash())
         };
-
-        let stopped = || {
-            let message = "The job was cancelled. Repeat the pull to continue.";
-            Failure::new(FailureClass::Cancelled, FailureCode::Cancelled, message, "")
-        };
-        match job.state {
-            State::Failed => Status::Failed(job.failure.clone().unwrap_or_else(stopped)),
-            State::Cancelled => Status::Failed(stopped()),
-            _ if self.has_file_started(generation.id) => Status::Rendering,
-            _ => Status::Queued,
-        }
+        hash(&(originals, preset.map(|preset| (preset, inputs(preset)))))
     }
 
     /// The pulled file that `job` renders.
@@ -130,7 +112,7 @@ impl Catalog {
 
     /// The pulled files that have expired at `now`.
     pub fn expired_pulls(&self, now: Timestamp) -> impl Iterator<Item = GenerationId> {
-        let ids = self.index.generations.by_pull.values().copied();
+        let ids = self.index.generations.pulls.iter().copied();
         ids.filter(move |id| self.has_pull_expired(*id, now))
     }
 
@@ -163,56 +145,45 @@ impl Catalog {
         let preset = preset.map(|name| self.preset_for_range(&video, name));
         let preset = preset.transpose()?;
 
-        let expires_at = context.at + KEPT;
-        let known = self.pulled_file(&video, frames, preset.as_ref()).cloned();
-        match known {
-            Some(known) if matches!(self.status_of_pulled_file(&known), Status::Failed(_)) => {
-                if self.resume_pieces(context, known.id) {
-                    self.renew_pull(context, (*known).clone(), expires_at);
+        let known = self.pulled_file(&video, frames, preset.as_ref());
+        match known.map(|file| (file.id, self.status_of_file(file))) {
+            Some((failed, Status::Failed)) => {
+                if self.resume_file(context, failed) {
+                    self.renew_pull(context, failed);
                     return Ok(Reply::Done);
                 }
-                self.retire_generation(context, known.id);
+                self.retire_generation(context, failed);
             }
-            Some(known) => return Ok(self.renew_pull(context, (*known).clone(), expires_at)),
+            Some((known, _)) => return Ok(self.renew_pull(context, known)),
             None => self.check_number_of_pulls(video.id)?,
         }
 
-        let (id, unit) = (context.generation_id(), Unit::Subclip);
-        let kind = Kind::Unit {
-            generation: id,
-            unit,
-        };
-        let job = Job::new(context.job_id(), video.id, kind, context.at);
-        self.put_job(context, job);
-        let pull = PulledFile {
-            key: self.pull_key(&video, frames, preset.as_ref()),
+        let choice = Choice::of_pull(frames, preset.as_ref());
+        let id = self.find_or_queue(context, &video, &choice, Priority::default());
+        let key = self.unstored_pull_key(&video, frames, preset.as_ref());
+        let mut file = self.generation_or_refuse(id)?;
+        file.pull = Some(Box::new(PulledFile {
+            key: key.unwrap_or_default(),
             preset,
-            expires_at,
-        };
-        let generation = Generation {
-            pull: Some(Box::new(pull)),
-            counts_as_original: true,
-            ..Generation::of_file(id, video.id, unit, frames, context.at)
-        };
-        self.put_generation(context, generation);
-        self.split_file(context, id);
+            expires_at: context.at + KEPT,
+        }));
+        self.put_generation(context, file);
+        self.split_in_apply(context, id);
 
         Ok(Reply::Done)
     }
 
-    fn renew_pull(
-        &mut self,
-        context: &mut Context,
-        mut generation: Generation,
-        expires_at: Timestamp,
-    ) -> Reply {
-        let pull = generation.pull.as_deref_mut();
+    fn renew_pull(&mut self, context: &mut Context, id: GenerationId) -> Reply {
+        let Ok(mut file) = self.generation_or_refuse(id) else {
+            return Reply::Already;
+        };
+        let pull = file.pull.as_deref_mut();
         let Some(pull) = pull.filter(|pull| pull.needs_renewal(context.at)) else {
             return Reply::Already;
         };
 
-        pull.expires_at = expires_at;
-        self.put_generation(context, generation);
+        pull.expires_at = context.at + KEPT;
+        self.put_generation(context, file);
         Reply::Done
     }
 
@@ -230,17 +201,5 @@ impl Catalog {
     fn has_pull_expired(&self, id: GenerationId, now: Timestamp) -> bool {
         let pull = self.generation(id).and_then(|it| it.pull.as_deref());
         pull.is_some_and(|pull| pull.expires_at <= now)
-    }
-
-    fn pull_key(&self, video: &Video, frames: FrameRange, preset: Option<&Preset>) -> BlobHash {
-        let content = (video.id, self.pull_fingerprint(video, preset), frames);
-        if !self.level.copies_metadata() {
-            return hash(&content);
-        }
-
-        // A file without a reel gets one from the video's name. The files of earlier format levels,
-        // which have no metadata, never have this key.
-        let has_reel = video.probe.as_ref().is_some_and(|it| it.reel.is_some());
-        hash(&(content, (!has_reel).then_some(&video.filename)))
     }
 }

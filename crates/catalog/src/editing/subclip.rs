@@ -1,26 +1,23 @@
 //! Pure: subclips: create, rename, change, render to a file.
 //!
-//! A subclip plays from its video's segments as soon as it is created. Its file, if requested, is a
-//! separate generation with a single unit.
+//! A subclip plays from its video's segments as soon as it is created, and has a file only on request.
 
 use crate::command::{ChangeSubclip, CreateSubclip, SetSubclipQuality};
 use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{GenerationId, SubclipId, VideoId};
-use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::{Mode, Quality, is_newly_copied};
 use protocol::time::Timestamp;
 
+use super::file::{Files, Reference, Status};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
 use crate::rejection::Reason;
-use crate::render::generation::Generation;
-use crate::render::job::{Job, Kind};
 
 /// One subclip.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -63,16 +60,6 @@ impl Subclip {
     }
 }
 
-/// Status of a subclip; derived from its record and its job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Status {
-    Virtual,
-    Queued,
-    Rendering,
-    Ready,
-    Failed,
-}
-
 impl Catalog {
     /// The subclips of a video. Those that a user has ordered come first; the rest are sorted by in
     /// point.
@@ -86,28 +73,10 @@ impl Catalog {
             .filter_map(|(.., id)| self.subclips.get(id))
     }
 
-    /// The subclip whose file is, or will be, in `generation`.
-    pub fn subclip_of_generation(
-        &self,
-        generation: GenerationId,
-    ) -> Option<&std::sync::Arc<Subclip>> {
-        let id = self.index.subclips.by_generation.get(&generation)?;
-        self.subclips.get(id)
-    }
-
     pub fn status_of_subclip(&self, subclip: &Subclip) -> Status {
-        if subclip.failure.is_some() {
-            Status::Failed
-        } else if let Some(generation) = subclip.rendering {
-            if self.has_file_started(generation) {
-                Status::Rendering
-            } else {
-                Status::Queued
-            }
-        } else if subclip.rendered.is_some() || self.is_original_frames(subclip) {
-            Status::Ready
-        } else {
-            Status::Virtual
+        match self.status_of_files(&subclip.files()) {
+            Status::Virtual if self.is_original_frames(subclip) => Status::Ready,
+            status => status,
         }
     }
 
@@ -148,24 +117,11 @@ impl Catalog {
             && self.status_of_subclip(subclip) == Status::Virtual
     }
 
-    /// Whether `generation` is the file of a subclip in `smart` mode.
-    pub fn is_smart_subclip(&self, generation: GenerationId) -> bool {
-        let subclip = self.subclip_of_generation(generation);
-        subclip.is_some_and(|it| it.quality.is_none() && it.mode == Mode::Smart)
-    }
-
     /// Whether a subclip's download is the original frames of an image sequence, which need no
     /// render.
     pub fn is_original_frames(&self, subclip: &Subclip) -> bool {
         let video = self.video(subclip.video);
         subclip.has_original_quality() && video.is_some_and(|video| video.sequence().is_some())
-    }
-
-    /// The job that renders the file of a subclip.
-    pub fn job_of_subclip(&self, video: VideoId, generation: GenerationId) -> Option<&Job> {
-        self.job_of_unit(generation, Unit::Subclip)
-            .filter(|job| job.video == video)
-            .map(AsRef::as_ref)
     }
 
     pub(crate) fn create_subclip(
@@ -271,14 +227,11 @@ impl Catalog {
             return Reply::Already;
         }
         if (new.frames, new.mode, &new.quality) != (old.frames, old.mode, &old.quality) {
-            let files = [new.rendering.take(), new.rendered.take()];
-            for generation in files.into_iter().flatten() {
-                self.retire_generation(context, generation);
-            }
-            new.failure = None;
+            new = new.with_files(Files::default());
         }
 
         self.put_subclip(context, new);
+        self.release_files(context, &old.files());
         Reply::Done
     }
 
@@ -295,52 +248,10 @@ impl Catalog {
         context: &mut Context,
         id: SubclipId,
     ) -> Result<Reply, Rejection> {
-        let mut subclip = self.subclip_or_refuse(id)?;
-        let has_file = subclip.rendering.is_some() || subclip.rendered.is_some();
-        if (has_file && subclip.failure.is_none()) || self.is_original_frames(&subclip) {
+        if self.is_original_frames(&self.subclip_or_refuse(id)?) {
             return Ok(Reply::Already);
         }
-        if let Some(failed) = subclip.rendering.take() {
-            if self.resume_pieces(context, failed) {
-                return Ok(Reply::Done);
-            }
-            self.retire_generation(context, failed);
-        }
-        let generation = context.generation_id();
-        let unit = Unit::Subclip;
-        let job = context.job_id();
-        let kind = Kind::Unit { generation, unit };
-        self.put_job(context, Job::new(job, subclip.video, kind, context.at));
-        let file = Generation {
-            counts_as_original: self.counts_as_original(&subclip),
-            ..Generation::of_file(generation, subclip.video, unit, subclip.frames, context.at)
-        };
-        self.put_generation(context, file);
-        subclip.rendering = Some(generation);
-        subclip.failure = None;
-        self.put_subclip(context, subclip);
-        self.split_file(context, generation);
-        Ok(Reply::Done)
-    }
-
-    /// Records that the file of a subclip is in the origin.
-    pub(crate) fn subclip_published(
-        &mut self,
-        context: &mut Context,
-        mut subclip: Subclip,
-        generation: GenerationId,
-    ) {
-        if let Some(older) = subclip.rendered.replace(generation) {
-            self.retire_generation(context, older);
-        }
-        subclip.rendering = None;
-        subclip.failure = None;
-        self.put_subclip(context, subclip);
-    }
-
-    /// The subclip whose file `job` renders.
-    pub(crate) fn subclip_of_job(&self, job: &Job) -> Option<&std::sync::Arc<Subclip>> {
-        self.subclip_of_generation(self.file_of_job(job)?)
+        Ok(self.request_file(context, Reference::Subclip(id)))
     }
 
     pub(crate) fn subclip_ids_of_video(&self, video: VideoId) -> Vec<SubclipId> {
@@ -377,17 +288,5 @@ impl Catalog {
             return Err(Reason::OutPointAfterEnd { given, limit }.into());
         }
         Ok(())
-    }
-}
-
-impl Status {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Virtual => "virtual",
-            Self::Queued => "queued",
-            Self::Rendering => "rendering",
-            Self::Ready => "ready",
-            Self::Failed => "failed",
-        }
     }
 }

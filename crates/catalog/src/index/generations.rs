@@ -28,8 +28,10 @@ pub(crate) struct GenerationIndex {
     pub(crate) settled_renders: Set<(Timestamp, GenerationId)>,
     /// The parts of string-outs that are not retired, by their recipe's key.
     pub(crate) by_recipe: Map<BlobHash, GenerationId>,
-    /// The pulled files that are not retired, by their key.
-    pub(crate) by_pull: Map<BlobHash, GenerationId>,
+    /// The files that requests can share, by the hash of their specification.
+    by_hash: Set<(BlobHash, GenerationId)>,
+    /// The pulled files that are not retired.
+    pub(crate) pulls: Set<GenerationId>,
 }
 
 impl GenerationIndex {
@@ -37,6 +39,11 @@ impl GenerationIndex {
         let from = self.by_video.range((video, GenerationId::LEAST)..);
         let same = from.take_while(move |(other, _)| *other == video);
         same.map(|(_, id)| *id)
+    }
+
+    pub(crate) fn with_hash(&self, hash: BlobHash) -> impl Iterator<Item = GenerationId> {
+        let from = self.by_hash.range((hash, GenerationId::LEAST)..);
+        from.map_while(move |(other, id)| (*other == hash).then_some(*id))
     }
 
     /// Generations with unpublished units that only `node` has.
@@ -58,9 +65,10 @@ impl GenerationIndex {
             if let Some(key) = recipe_key(old) {
                 self.by_recipe.remove(&key);
             }
-            if let Some(key) = pull_key(old) {
-                self.by_pull.remove(&key);
+            if let Some(hash) = file_hash(old) {
+                self.by_hash.remove(&(hash, old.id));
             }
+            self.pulls.remove(&old.id);
             if let Some(key) = on_demand_key(old) {
                 self.on_demand.remove(&key);
                 self.active_renders.remove(&old.id);
@@ -75,7 +83,9 @@ impl GenerationIndex {
                 .extend(holders(new).into_iter().map(|node| (node, new.id)));
             self.by_recipe
                 .extend(recipe_key(new).map(|key| (key, new.id)));
-            self.by_pull.extend(pull_key(new).map(|key| (key, new.id)));
+            self.by_hash.extend(file_hash(new).map(|it| (it, new.id)));
+            let is_pulled = new.pull.is_some() && new.stage != Stage::Retired;
+            self.pulls.extend(is_pulled.then_some(new.id));
             if let Some(key) = on_demand_key(new) {
                 self.on_demand.insert(key, new.id);
                 let has_failed = new.on_demand().is_some_and(|it| it.failure.is_some());
@@ -102,9 +112,12 @@ fn recipe_key(generation: &Generation) -> Option<BlobHash> {
     (generation.stage != Stage::Retired).then_some(recipe.key)
 }
 
-fn pull_key(generation: &Generation) -> Option<BlobHash> {
-    let pull = generation.pull.as_deref()?;
-    (generation.stage != Stage::Retired).then_some(pull.key)
+fn file_hash(generation: &Generation) -> Option<BlobHash> {
+    match generation.file.as_deref() {
+        _ if generation.stage == Stage::Retired => None,
+        Some(file) => (!file.is_unverified).then(|| file.spec.hash()),
+        None => Some(generation.pull.as_deref()?.key),
+    }
 }
 
 fn on_demand_key(generation: &Generation) -> Option<(GenerationId, Stream, u32)> {

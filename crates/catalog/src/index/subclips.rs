@@ -14,7 +14,7 @@ pub(crate) struct SubclipIndex {
     /// The subclips of each video in the order that a user chose. Subclips without a position
     /// follow, sorted by in point.
     pub(crate) by_video: Map<VideoId, Set<SubclipSortKey>>,
-    pub(crate) by_generation: Map<GenerationId, SubclipId>,
+    by_file: Set<(GenerationId, SubclipId)>,
 }
 
 /// Sort key of a subclip within its video.
@@ -26,20 +26,23 @@ fn sort_key(subclip: &Subclip) -> SubclipSortKey {
 }
 
 impl SubclipIndex {
+    pub(crate) fn with_file(&self, file: GenerationId) -> impl Iterator<Item = SubclipId> {
+        let from = self.by_file.range((file, SubclipId::LEAST)..);
+        from.map_while(move |(other, id)| (*other == file).then_some(*id))
+    }
+
     /// Updates the index when `old` is replaced by `new`.
     pub(crate) fn updated(&mut self, old: Option<&Subclip>, new: Option<&Subclip>) {
-        let generations =
-            |subclip: &Subclip| [subclip.rendering, subclip.rendered].into_iter().flatten();
         if let Some(old) = old {
             unlink(&mut self.by_video, &old.video, &sort_key(old));
-            for generation in generations(old) {
-                self.by_generation.remove(&generation);
+            for file in old.files().ids() {
+                self.by_file.remove(&(file, old.id));
             }
         }
         if let Some(new) = new {
             link(&mut self.by_video, new.video, sort_key(new));
-            for generation in generations(new) {
-                self.by_generation.insert(generation, new.id);
+            for file in new.files().ids() {
+                self.by_file.insert((file, new.id));
             }
         }
     }

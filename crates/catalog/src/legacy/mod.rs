@@ -5,6 +5,7 @@
 
 pub(crate) mod account;
 mod audio_sync;
+pub(crate) mod files;
 mod migrations;
 mod rejection;
 pub(crate) mod rules;

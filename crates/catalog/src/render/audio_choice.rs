@@ -17,9 +17,6 @@ use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
 use crate::rejection::Reason;
 
-/// The IDs to leave for the review files of one video.
-const IDS_PER_VIDEO: u16 = 256;
-
 impl Video {
     /// The tracks and channels that a user has chosen; the default value if there are none.
     pub fn audio_choice(&self) -> AudioChoice {
@@ -119,18 +116,5 @@ impl Catalog {
 
     fn playing_generation(&self, video: &Video) -> Option<&Arc<Generation>> {
         self.generation(video.published.or(video.building)?)
-    }
-
-    /// Review files have only the default audio, of their video or of its synced recording. Edit
-    /// proxies and the files of subclips have all tracks.
-    fn rerender_review_files(&mut self, context: &mut Context, id: VideoId) {
-        self.rerender_proxies(context, id, |preset| preset.codec.is_review());
-        for video in self.videos_synced_to(id).collect::<Vec<_>>() {
-            if context.can_derive(IDS_PER_VIDEO) {
-                self.rerender_proxies(context, video, |preset| {
-                    preset.codec.is_review() && preset.synced_audio
-                });
-            }
-        }
     }
 }

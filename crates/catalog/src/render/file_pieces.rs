@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use protocol::Record;
 use protocol::failure::Failure;
+use protocol::file::{Output, Spec};
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
+use protocol::media::FrameRange;
 use protocol::media::fallback::is_avoidable;
-use protocol::subclip::Mode;
 
 use super::attempt::Loss;
 use super::generation::{Generation, Stage, UnitState};
@@ -20,6 +21,16 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
+
+/// The most pieces of a file. One command can derive an ID for each.
+const PIECES_MAX: usize = 2048;
+
+/// Renders a queued file in these pieces.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct SplitFile {
+    pub file: GenerationId,
+    pub pieces: Vec<FrameRange>,
+}
 
 /// Links the generation of a file with that of its pieces. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -45,6 +56,16 @@ pub struct LosePieces {
     pub epoch: u32,
     pub node: NodeId,
     pub units: Vec<Unit>,
+}
+
+impl SplitFile {
+    /// Whether the pieces are exactly `frames`, in order.
+    pub(super) fn covers(&self, frames: FrameRange) -> bool {
+        let end = self.pieces.iter().try_fold(frames.start, |start, piece| {
+            (piece.start == start && !piece.is_empty()).then_some(piece.end)
+        });
+        end == Some(frames.end) && self.pieces.len() <= PIECES_MAX
+    }
 }
 
 impl Generation {
@@ -134,22 +155,59 @@ impl Catalog {
         is_file_audio || job.join.is_some() || self.is_stringout_audio(job)
     }
 
-    /// Queues the pieces of the file in generation `id`, if it is worth splitting and hasn't started.
-    pub(crate) fn split_file(&mut self, context: &mut Context, id: GenerationId) {
-        let job = self.job_of_file(id).map(|job| (**job).clone());
-        let job = job.filter(|job| job.state == State::Waiting && job.join.is_none());
-        let Some((mut job, pieces)) = job.and_then(|job| Some((job, self.plan_pieces(id)?))) else {
-            return;
-        };
-        let Ok(mut file) = self.generation_or_refuse(id) else {
-            return;
-        };
+    /// The generation and the job of `file`, if it is queued as one job and can be split.
+    pub(super) fn splittable(&self, file: GenerationId) -> Option<(&Generation, &Job)> {
+        let (generation, job) = (self.generation(file)?, self.job_of_file(file)?);
+        let is_one_job = generation.file.as_ref().is_some_and(|it| it.is_one_job);
+        let is_queued = job.state == State::Waiting && job.join.is_none();
+        (is_queued && generation.stage == Stage::Building && !is_one_job)
+            .then_some((generation, job))
+    }
 
-        let pieces = Generation {
-            id: context.generation_id(),
-            created_at: context.at,
-            ..pieces
+    pub(crate) fn split_file(
+        &mut self,
+        context: &mut Context,
+        plan: SplitFile,
+    ) -> Result<Reply, Rejection> {
+        let spec = self
+            .splittable(plan.file)
+            .and_then(|_| self.spec_of(plan.file));
+        let is_encoded = |spec: &Spec| !matches!(spec.output, Output::Copy(_));
+        if !spec.is_some_and(|spec| is_encoded(&spec) && plan.covers(spec.frames)) {
+            return Err(Rejection::wrong_state(
+                format!("generation {}", plan.file),
+                "not a queued file with these frames",
+            ));
+        }
+
+        self.queue_pieces(context, plan);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn queue_pieces(&mut self, context: &mut Context, plan: SplitFile) {
+        let Some((file, job)) = self.splittable(plan.file) else {
+            return;
         };
+        let (mut file, mut job) = (file.clone(), job.clone());
+        // A file without a preset copies its audio, which the join does.
+        let has_preset = self
+            .spec_of(file.id)
+            .is_some_and(|it| it.preset().is_some());
+
+        let mut pieces = Generation {
+            id: context.generation_id(),
+            video: file.video,
+            created_at: context.at,
+            pieces: plan.pieces,
+            audio: file.pieces.iter().copied().filter(|_| has_preset).collect(),
+            // No URL serves the pieces, whatever their quality is.
+            counts_as_original: true,
+            split: Some(Box::new(Split::Pieces { file: file.id })),
+            ..Generation::default()
+        };
+        let units = pieces.file_units().map(|unit| (unit, UnitState::Pending));
+        pieces.units = units.collect();
+
         file.split = Some(Box::new(Split::File { pieces: pieces.id }));
         self.put_generation(context, file);
         self.queue_generation(context, pieces, job.priority);
@@ -175,20 +233,6 @@ impl Catalog {
 
         let sites = self.settings.sites.iter().filter(|site| site.has_origin);
         sites.map(|site| site.name.as_str()).collect()
-    }
-
-    /// Whether `video` is at a site with one rendering node, across a link from the origin. Pieces
-    /// would be no faster there, and the file would come back over the link after its join.
-    fn is_on_location(&self, video: &Video) -> bool {
-        self.home_site(video).is_some_and(|home| {
-            let origin_sites = self.origin_sites();
-            let renderers = self.permanent_members().filter(|it| it.slots > 0);
-
-            !origin_sites.is_empty()
-                && !origin_sites.contains(&home)
-                && renderers.filter(|node| node.site == home).count() == 1
-                && self.pools().all(|pool| pool.site != home)
-        })
     }
 
     /// Continues after a unit of generation `id` has reached the origin.
@@ -247,6 +291,7 @@ impl Catalog {
         };
 
         self.discard_pieces(context, file);
+        self.edit_file(context, file, |file| file.is_one_job = true);
         (own.join, own.failure) = (None, None);
         (own.failed_attempts, own.lost_attempts) = (0, 0);
         own.wait(context.at);
@@ -263,14 +308,6 @@ impl Catalog {
             join.end(context, State::Failed);
             self.put_job(context, join);
         }
-    }
-
-    /// Retries a failed `file` that has pieces, so that the finished ones are kept. Returns whether it
-    /// does.
-    pub(crate) fn resume_pieces(&mut self, context: &mut Context, file: GenerationId) -> bool {
-        let join = self.job_of_file(file).filter(|job| job.join.is_some());
-        let join = join.map(|job| job.id);
-        join.is_some_and(|job| self.retry_job(context, job).is_ok())
     }
 
     pub(crate) fn lose_pieces(
@@ -307,49 +344,10 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    fn job_of_file(&self, file: GenerationId) -> Option<&Arc<Job>> {
-        let proxy = self.job_of_unit(file, Unit::Proxy);
-        proxy.or_else(|| self.job_of_unit(file, Unit::Subclip))
-    }
-
     fn set_join(&mut self, context: &mut Context, file: GenerationId, join: Option<Join>) {
         if let Some(mut job) = self.job_of_file(file).map(|job| (**job).clone()) {
             job.join = join;
             self.put_job(context, job);
         }
-    }
-
-    /// The pieces of the file in generation `id`, without an ID of their own; `None` if it is one job.
-    fn plan_pieces(&self, id: GenerationId) -> Option<Generation> {
-        let file = self.generation(id)?;
-        let (video, frames) = (self.video(file.video)?, *file.pieces.first()?);
-        let preset = self.preset_of_generation(id);
-        // The other modes copy most frames. The frames of an image sequence are always encoded.
-        let is_encoded = self.subclip_of_generation(id).is_some_and(|subclip| {
-            subclip.quality.is_none()
-                && (subclip.mode == Mode::Encode || video.sequence().is_some())
-        });
-        if file.stage != Stage::Building || !(preset.is_some() || is_encoded) {
-            return None;
-        }
-        if self.proxy_of_generation(id).is_some() && self.is_on_location(video) {
-            return None;
-        }
-
-        let mut pieces = Generation {
-            video: video.id,
-            pieces: self
-                .plan_file_like_ladder(id, video, preset)
-                .unwrap_or_else(|| self.plan_file(video, frames, preset)),
-            // A subclip without a preset copies its audio, which the join does.
-            audio: preset.map(|_| frames).into_iter().collect(),
-            // No URL serves the pieces, whatever their quality is.
-            counts_as_original: true,
-            split: Some(Box::new(Split::Pieces { file: id })),
-            ..Generation::default()
-        };
-        let units = pieces.file_units().map(|unit| (unit, UnitState::Pending));
-        pieces.units = units.collect();
-        (!pieces.pieces.is_empty()).then_some(pieces)
     }
 }

@@ -19,6 +19,7 @@ use super::units::Units;
 use crate::Catalog;
 use crate::command::UnitTotals;
 use crate::context::Context;
+use crate::editing::file::File;
 use crate::editing::pull::PulledFile;
 use crate::editing::stringout::render::Recipe;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -77,7 +78,7 @@ pub struct Generation {
     /// Set for a transcription, which has a [`Unit::Speech`] for each of its `pieces`.
     #[since(4)]
     pub speech: Option<Box<SpeechRecipe>>,
-    /// Set for a pulled file.
+    /// Set while a pull keeps the file.
     #[since(6)]
     pub pull: Option<Box<PulledFile>>,
     /// Whether it is a pulled file, a master, or a subclip's file with the original's frames. It needs
@@ -87,6 +88,9 @@ pub struct Generation {
     /// Set for a file while it is rendered in pieces, and for those pieces.
     #[since(6)]
     pub split: Option<Box<Split>>,
+    /// Set for a subclip's file, a proxy or a pulled file. [`Catalog::spec_of`] reads it.
+    #[since(7)]
+    pub file: Option<Box<File>>,
 }
 
 /// Progress of a unit. Append only.
@@ -155,7 +159,7 @@ impl Generation {
     }
 
     /// Whether it is a part of a string-out or a pulled file. These are found by their content, and
-    /// are made again when they are needed, so they can be retired at any time.
+    /// are made again when they are needed, so they can be pruned at any time.
     pub const fn has_recipe(&self) -> bool {
         self.stringout.is_some() || self.pull.is_some()
     }
@@ -309,12 +313,13 @@ impl Catalog {
                 "not complete; it still has unpublished units",
             ));
         }
-        if generation.has_recipe() {
+        if generation.is_of_subclip() || generation.is_of_proxy() {
             if generation.stringout.is_some() {
                 context.wake(Effect::StringoutsChanged);
             }
             generation.stage = Stage::Published;
             self.put_generation(context, generation);
+            self.file_published(context, id);
             return Ok(Reply::Done);
         }
         if generation.is_of_speech() {
@@ -322,20 +327,6 @@ impl Catalog {
             generation.stage = Stage::Published;
             self.put_generation(context, generation);
             self.speech_published(context, video, id);
-            return Ok(Reply::Done);
-        }
-        if let Some(subclip) = self.subclip_of_generation(id) {
-            let subclip = (**subclip).clone();
-            generation.stage = Stage::Published;
-            self.put_generation(context, generation);
-            self.subclip_published(context, subclip, id);
-            return Ok(Reply::Done);
-        }
-        if let Some(proxy) = self.proxy_of_generation(id) {
-            let proxy = (**proxy).clone();
-            generation.stage = Stage::Published;
-            self.put_generation(context, generation);
-            self.proxy_published(context, proxy, id);
             return Ok(Reply::Done);
         }
         let mut video = self.video_or_refuse(generation.video)?;

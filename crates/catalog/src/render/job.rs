@@ -520,7 +520,8 @@ impl Catalog {
         }
         if self.record_failure(context, &job, None) {
             if let Some(file) = self.file_of_job(&job) {
-                self.split_file(context, file);
+                self.edit_file(context, file, |file| file.is_one_job = false);
+                self.split_in_apply(context, file);
             }
             return Ok(Reply::Done);
         }

@@ -17,7 +17,7 @@ impl Catalog {
         id: GenerationId,
     ) -> Result<Reply, Rejection> {
         let mut generation = self.generation_or_refuse(id)?;
-        if generation.has_recipe() {
+        if generation.has_recipe() && !self.is_referred_to(id) {
             // It is queued again if a timeline or a pull needs it.
             return Ok(self.prune_recipes(context, vec![id]));
         }
@@ -46,7 +46,7 @@ impl Catalog {
             generation.units.insert(unit, UnitState::Pending);
         }
         generation.stage = Stage::Building;
-        let (video, building) = (generation.video, Some(id));
+        let (video, is_file) = (generation.video, generation.is_file());
         let is_of_generation =
             |kind: Kind| matches!(kind, Kind::Unit { generation, .. } if generation == id);
         let jobs = self.jobs_of_video(video);
@@ -70,34 +70,19 @@ impl Catalog {
             self.put_job(context, Job::new(job, video, kind, context.at));
         }
         self.put_generation(context, generation);
+        if is_file {
+            self.file_lost(context, id);
+            return Ok(Reply::Done);
+        }
+
         // If a newer generation is already being rendered, use it instead of rendering the lost one
         // again.
-        let newer = if let Some(subclip) = self.subclip_of_generation(id) {
-            let mut subclip = (**subclip).clone();
-            subclip.rendered = None;
-            let newer = subclip.rendering;
-            subclip.rendering = newer.or(building);
-            self.put_subclip(context, subclip);
-            newer
-        } else if let Some(proxy) = self.proxy_of_generation(id) {
-            let mut proxy = (**proxy).clone();
-            proxy.rendered = None;
-            let newer = proxy.rendering;
-            proxy.rendering = newer.or(building);
-            self.put_proxy(context, proxy);
-            newer
-        } else {
-            let mut video = self.video_or_refuse(video)?;
-            video.published = None;
-            let newer = video.building;
-            video.building = newer.or(building);
-            self.put_video(context, video);
-            newer
-        };
+        let mut video = self.video_or_refuse(video)?;
+        let newer = video.building;
+        (video.published, video.building) = (None, newer.or(Some(id)));
+        self.put_video(context, video);
         if newer.is_some() {
             self.retire_generation(context, id);
-        } else {
-            self.split_file(context, id);
         }
         Ok(Reply::Done)
     }

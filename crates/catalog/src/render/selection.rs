@@ -44,8 +44,7 @@ impl Catalog {
         let has_failed = self.video(video).is_some_and(|it| it.failure.is_some());
         let cancelled = self.jobs_of_video(video).map(AsRef::as_ref).filter(|job| {
             let is_playback = !self.is_independent(job);
-            let proxy = self.proxy_of_job(job);
-            let is_wanted_proxy = proxy.is_some_and(|proxy| !self.has_successor(proxy));
+            let is_wanted_proxy = self.proxies_of_job(job).any(|it| !self.has_successor(it));
             job.state == State::Cancelled && (is_wanted_proxy || (is_playback && has_failed))
         });
 

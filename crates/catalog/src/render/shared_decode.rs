@@ -17,15 +17,8 @@ use protocol::preset::Preset;
 
 use super::generation::Generation;
 use super::job::{Job, Kind, State};
+use super::plan::file::Tuning;
 use crate::Catalog;
-
-/// A proxy of a lower priority can make the ladder take this much longer.
-const DELAY_MAX_PERCENT: u64 = 20;
-
-// The costs of a pixel, in percent of that of encoding a pixel of a rendition.
-const PROXY_PERCENT: u64 = 100;
-const DECODING_PERCENT: u64 = 30;
-const SLOW_DECODING_PERCENT: u64 = 100;
 
 impl Catalog {
     /// The queued job of a proxy that can start together with the queued ladder `piece`.
@@ -74,7 +67,7 @@ impl Catalog {
     }
 
     /// The ladder whose pieces the proxy `file` should have, if most of them have yet to start.
-    pub(super) fn ladder_to_share(&self, file: GenerationId) -> Option<&Generation> {
+    pub(crate) fn ladder_to_share(&self, file: GenerationId) -> Option<&Generation> {
         let job = self.job_of_unit(file, Unit::Proxy)?;
         let ladder = self.generation(self.video(job.video)?.building?)?;
 
@@ -91,16 +84,19 @@ impl Catalog {
         let Kind::Unit { generation, .. } = piece.kind else {
             return false;
         };
-        let proxy = self.proxy_of_job(job).filter(|proxy| proxy.rule.is_some());
-        let (Some(proxy), Some(ladder)) = (proxy, self.generation(generation)) else {
+        let is_of_rule = self.proxies_of_job(job).any(|proxy| proxy.rule.is_some());
+        let spec = is_of_rule.then(|| self.spec_of_job(job)).flatten();
+        let (Some(spec), Some(ladder)) = (spec, self.generation(generation)) else {
             return false;
         };
 
+        let suits = |preset| self.suits_ladder(ladder, preset, job.priority.cmp(&piece.priority));
         self.video(job.video).and_then(|video| video.building) == Some(generation)
-            && self.suits_ladder(ladder, &proxy.preset, job.priority.cmp(&piece.priority))
+            && spec.preset().is_some_and(suits)
             // The ladder's worker gets only the original.
             && self.recording_of_job(job).is_none()
-            && !proxy.has_subtitles()
+            && spec.transcript.is_none()
+            && self.has_inputs_of(job)
     }
 
     /// Whether a proxy with `preset` should share the decode of `ladder`. `priority` compares the
@@ -124,7 +120,7 @@ impl Catalog {
             && !probe.is_image_file()
             && probe.sequence().is_none();
         let is_worth_the_delay = match priority {
-            Ordering::Less => delays_little(ladder, &probe.video, preset),
+            Ordering::Less => delays_little(ladder, &probe.video, preset, self.tuning()),
             Ordering::Equal => true,
             Ordering::Greater => false,
         };
@@ -140,8 +136,13 @@ fn is_untried(job: &Job) -> bool {
     job.state == State::Waiting && job.failure.is_none() && !job.is_parked && job.join.is_none()
 }
 
-/// Whether encoding a proxy with `preset` adds at most [`DELAY_MAX_PERCENT`] to the time of `ladder`.
-fn delays_little(ladder: &Generation, source: &VideoTrack, preset: &Preset) -> bool {
+/// Whether encoding a proxy with `preset` adds little to the time of `ladder`.
+fn delays_little(
+    ladder: &Generation,
+    source: &VideoTrack,
+    preset: &Preset,
+    tuning: &Tuning,
+) -> bool {
     let pixels = |size: Resolution| u64::from(size.width) * u64::from(size.height);
     let copied = usize::from(ladder.keeps_top() && !ladder.is_lazy);
     let encoded = ladder.up_front().iter().skip(copied);
@@ -150,10 +151,11 @@ fn delays_little(ladder: &Generation, source: &VideoTrack, preset: &Preset) -> b
         .sum();
 
     let decoding_percent = match source.codec.as_str() {
-        "av1" | "hevc" | "vp9" => SLOW_DECODING_PERCENT,
-        _ => DECODING_PERCENT,
+        "av1" | "hevc" | "vp9" => tuning.slow_decoding_percent,
+        _ => tuning.decoding_percent,
     };
-    let allowed = (encoding + pixels(source.coded) * decoding_percent) * DELAY_MAX_PERCENT / 100;
+    let allowed =
+        (encoding + pixels(source.coded) * decoding_percent) * tuning.delay_max_percent / 100;
     let size = preset.size(source);
-    size.is_ok_and(|size| pixels(size) * PROXY_PERCENT <= allowed)
+    size.is_ok_and(|size| pixels(size) * tuning.proxy_percent <= allowed)
 }

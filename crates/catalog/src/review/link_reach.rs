@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::id::{BinId, ReviewLinkId, StringoutId, SubclipId, VideoId};
+use protocol::id::{BinId, ProjectId, ReviewLinkId, StringoutId, SubclipId, VideoId};
 
 use super::review_link::{ReviewLink, ReviewLinkItem};
 use crate::Catalog;
@@ -37,9 +37,10 @@ impl Container {
 impl Catalog {
     /// A superset of the links whose contents differ from those in `before`.
     pub(super) fn links_reached_since(&self, before: &Self) -> BTreeSet<ReviewLinkId> {
-        let Some(videos) = changed_videos(before, self) else {
+        let (videos, projects) = before.changed_inputs_of_videos(self, differs_only_privately);
+        if before.level != self.level || !projects.is_empty() {
             return self.review_links().map(|link| link.id).collect();
-        };
+        }
 
         let edited = before
             .reviews
@@ -112,6 +113,42 @@ impl Catalog {
             .collect()
     }
 
+    /// The videos whose frames, audio, subtitles or files can differ in `after`, and the projects in
+    /// which that can be any video. `is_alike` says which edits of a video's record don't count.
+    pub(crate) fn changed_inputs_of_videos(
+        &self,
+        after: &Self,
+        is_alike: fn(&Video, &Video) -> bool,
+    ) -> (BTreeSet<VideoId>, BTreeSet<ProjectId>) {
+        let (mut videos, mut projects) = (BTreeSet::new(), BTreeSet::new());
+        for (scope, _) in self.colour_transforms.differing(&after.colour_transforms) {
+            match scope {
+                TransformScope::Video(id) => videos.insert(*id),
+                TransformScope::Camera(camera) => projects.insert(camera.project),
+                TransformScope::Project(id) => projects.insert(*id),
+            };
+        }
+
+        for (&id, file) in differing(&self.videos, &after.videos) {
+            let both = self.video(id).zip(after.video(id));
+            if !both.is_some_and(|(old, new)| is_alike(old, new)) {
+                videos.insert(id);
+                // A video that has gained or lost this file has a changed record of its own.
+                videos.extend(after.dependents_of(file));
+            }
+        }
+        for (_, generation) in differing(&self.generations, &after.generations) {
+            videos.insert(generation.video);
+        }
+
+        videos.extend(self.reviews.stacks.changed_videos(&after.reviews.stacks));
+        videos.extend(self.proxy_tables.changed_videos(&after.proxy_tables));
+        videos.extend(self.synced_audio.changed_videos(&after.synced_audio));
+        videos.extend(self.transcripts.changed_videos(&after.transcripts));
+        videos.extend(self.recognition.changed_videos(&after.recognition));
+        (videos, projects)
+    }
+
     /// The videos that take frames, audio or subtitles from `file`.
     fn dependents_of(&self, file: &Video) -> Vec<VideoId> {
         let synced = self.synced_audio.of_recording(file.id);
@@ -125,40 +162,6 @@ impl Catalog {
             .chain(attached.map(|attachment| attachment.video))
             .collect()
     }
-}
-
-/// The videos that guests may get differently; `None` if that can be any video.
-fn changed_videos(before: &Catalog, after: &Catalog) -> Option<BTreeSet<VideoId>> {
-    if before.level != after.level {
-        return None;
-    }
-
-    let mut videos = BTreeSet::new();
-    for (scope, _) in before.colour_transforms.differing(&after.colour_transforms) {
-        let TransformScope::Video(id) = scope else {
-            return None;
-        };
-        videos.insert(*id);
-    }
-
-    for (&id, file) in differing(&before.videos, &after.videos) {
-        let both = before.video(id).zip(after.video(id));
-        if !both.is_some_and(|(old, new)| differs_only_privately(old, new)) {
-            videos.insert(id);
-            // A video that has gained or lost this file has a changed record of its own.
-            videos.extend(after.dependents_of(file));
-        }
-    }
-    for (_, generation) in differing(&before.generations, &after.generations) {
-        videos.insert(generation.video);
-    }
-
-    videos.extend(before.reviews.stacks.changed_videos(&after.reviews.stacks));
-    videos.extend(before.proxy_tables.changed_videos(&after.proxy_tables));
-    videos.extend(before.synced_audio.changed_videos(&after.synced_audio));
-    videos.extend(before.transcripts.changed_videos(&after.transcripts));
-    videos.extend(before.recognition.changed_videos(&after.recognition));
-    Some(videos)
 }
 
 /// Whether only the team's own metadata differs. Such edits are frequent, and in a shared bin each

@@ -23,7 +23,7 @@ pub(crate) mod names;
 mod open;
 mod ranges;
 mod sample;
-mod switch;
+pub(crate) mod switch;
 
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};

@@ -1,12 +1,9 @@
 //! Pure: makes a generation's probe that of its sequence, and updates what depends on the frames.
 
-use std::sync::Arc;
-
 use protocol::id::{GenerationId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::sequence::NumberRange;
-use protocol::time::Span;
 
 use super::inherit::looks_alike;
 use super::ranges;
@@ -16,11 +13,8 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::render::generation::Generation;
 
-/// How long a sequence must stay unchanged before its subclips and proxies are rendered again.
-const SETTLES_AFTER: Span = Span::from_secs(30);
-
 /// The difference between two generations of a sequence.
-struct Change<'a> {
+pub(crate) struct Change<'a> {
     old: NumberRange,
     new: NumberRange,
     /// The frames whose files have changed.
@@ -31,7 +25,7 @@ struct Change<'a> {
 
 impl Change<'_> {
     /// Returns the indexes that keep `frames` on their numbers, as far as those still exist.
-    fn shift(&self, frames: FrameRange) -> FrameRange {
+    pub(crate) fn shift(&self, frames: FrameRange) -> FrameRange {
         let (offset, length) = (self.offset(), ranges::length(self.new));
         let start = frames.start.saturating_add_signed(offset).min(length - 1);
         let end = frames.end.saturating_add_signed(offset);
@@ -43,6 +37,15 @@ impl Change<'_> {
 
     const fn offset(&self) -> i64 {
         self.old.first.saturating_sub(self.new.first)
+    }
+
+    /// Whether `frames` keep their indexes and their content.
+    pub(crate) fn keeps(&self, frames: FrameRange) -> bool {
+        self.shift(frames) == frames && !self.affects(ranges::numbers(self.new.first, frames))
+    }
+
+    pub(crate) fn keeps_all(&self) -> bool {
+        self.old == self.new && !self.affects(self.new)
     }
 
     fn affects(&self, numbers: NumberRange) -> bool {
@@ -84,9 +87,11 @@ impl Catalog {
             self.change_items_of(video.id, |item| item.rate = rate);
         }
         self.shift_audio(video.id, &before, &update.probe, change.offset());
-        self.refresh_subclips(context, video.id, &change);
-        if old != new || change.affects(new) {
-            self.refresh_proxies(context, video.id, &update.probe);
+        if self.level.stores_specs() {
+            self.shift_subclips(context, video.id, &change);
+            self.keep_files(context, video, &change, generation.id);
+        } else {
+            self.rerender_sequence_files(context, video.id, &change, update.probe.video.frames);
         }
         // Another layer is another image, unlike another view of the same one.
         let layer = |probe: &Probe| probe.sequence().and_then(|it| it.layer.clone());
@@ -105,70 +110,33 @@ impl Catalog {
         self.shift_trashed_items(video, |frames| change.shift(frames));
     }
 
-    fn refresh_subclips(&mut self, context: &mut Context, video: VideoId, change: &Change<'_>) {
-        let subclips: Vec<_> = self.subclips_of_video(video).cloned().collect();
-        for old in subclips {
+    fn shift_subclips(&mut self, context: &mut Context, video: VideoId, change: &Change<'_>) {
+        for old in self.subclips_of_video(video).cloned().collect::<Vec<_>>() {
             let frames = change.shift(old.frames);
-            let is_moved = frames != old.frames;
-            if !is_moved && !change.affects(ranges::numbers(change.new.first, frames)) {
-                continue;
-            }
-            if !is_moved && old.rendered.is_none() && self.defer(context, old.rendering) {
-                continue;
-            }
-            let mut subclip = (*old).clone();
-            (subclip.frames, subclip.failure) = (frames, None);
-            let files = [subclip.rendering.take(), subclip.rendered.take()];
-            self.put_subclip(context, subclip);
-            for file in files.into_iter().flatten() {
-                self.retire_generation(context, file);
-            }
-            if files != [None, None] && self.render_subclip(context, old.id).is_ok() {
-                let file = self.subclip(old.id).and_then(|subclip| subclip.rendering);
-                self.defer(context, file);
+            if frames != old.frames {
+                let mut subclip = (*old).clone();
+                subclip.frames = frames;
+                self.put_subclip(context, subclip);
             }
         }
     }
 
-    /// Queues new files for the proxies. The old ones stay until these are ready.
-    fn refresh_proxies(&mut self, context: &mut Context, video: VideoId, probe: &Probe) {
-        let proxies: Vec<_> = self.proxies_of_video(video).cloned().collect();
-        for proxy in proxies {
-            let queued = proxy.rendering.and_then(|id| self.generation(id));
-            let frames = queued.and_then(|file| file.pieces.first()).map(|it| it.end);
-            if frames == Some(probe.video.frames) && self.defer(context, proxy.rendering) {
-                continue;
+    /// Records that generation `new` also shows the frames of the files that the change leaves alone.
+    /// All other files become outdated.
+    fn keep_files(
+        &mut self,
+        context: &mut Context,
+        video: &Video,
+        change: &Change<'_>,
+        new: GenerationId,
+    ) {
+        for id in self.generation_ids_of_video(video.id) {
+            let file = self.generation(id).and_then(|it| it.file.as_deref());
+            if file.is_some_and(|file| {
+                file.spec.source.shown_by == video.published && change.keeps(file.spec.frames)
+            }) {
+                self.edit_file(context, id, |file| file.spec.source.shown_by = Some(new));
             }
-            let mut proxy = Arc::unwrap_or_clone(proxy);
-            let file = self.queue_file(
-                context,
-                video,
-                probe.video.frames,
-                &proxy.preset,
-                proxy.rule,
-            );
-            if let Some(outdated) = proxy.rendering.replace(file) {
-                self.retire_generation(context, outdated);
-            }
-            proxy.failure = None;
-            self.refresh_placeholder_values(&mut proxy, context.at);
-            self.put_proxy(context, proxy);
-            self.split_file(context, file);
-            self.defer(context, Some(file));
         }
-    }
-
-    /// Delays the jobs of a file until the sequence has settled. Returns false unless all are queued.
-    fn defer(&mut self, context: &mut Context, file: Option<GenerationId>) -> bool {
-        let file = file.filter(|file| !self.has_file_started(*file));
-        let jobs = file.into_iter().flat_map(|file| self.jobs_of_file(file));
-        let jobs: Vec<_> = jobs.map(|job| (**job).clone()).collect();
-
-        let is_queued = !jobs.is_empty();
-        for mut job in jobs {
-            job.not_before = context.at + SETTLES_AFTER;
-            self.put_job(context, job);
-        }
-        is_queued
     }
 }

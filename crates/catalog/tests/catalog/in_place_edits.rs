@@ -3,17 +3,21 @@
 use catalog::Command;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::command::AssignJob;
+use catalog::editing::proxy_rule::RuleCommand;
 use catalog::library::in_place::{FoundFile, HashedFile, InPlaceCommand};
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
+use protocol::file::Change;
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
-use protocol::media::probe::Probe;
+use protocol::media::probe::{Probe, SourceTimecode};
 use protocol::upload::FileState;
 use testkit::commands;
-use testkit::world::{World, at_ms, blob, node, probe, video_id};
+use testkit::world::{World, at_ms, blob, node, probe, rendered, video_id};
+
+use crate::proxy::rules::rule;
 
 struct Storage(World);
 
@@ -117,6 +121,49 @@ fn an_edited_reel_is_adopted_without_rendering() {
     let video = storage.video();
     assert_eq!(video.building, building);
     assert_eq!(video.probe.unwrap().reel.as_deref(), Some("R002"));
+}
+
+#[test]
+fn a_corrected_timecode_replaces_the_proxy_of_a_rule() {
+    let mut storage = Storage::at_level(FormatLevel::NEWEST);
+    storage.write(1, true);
+    let videos = vec![video_id(1)];
+    storage.change(InPlaceCommand::Render { videos });
+    storage.finish_probe(probe(1920, 1080, 100, true));
+
+    let put = RuleCommand::Put(Box::new(rule(1, &[], "prores-proxy", true)));
+    storage.apply(Command::Rule(put));
+    let [due] = storage
+        .0
+        .catalog
+        .due_rule_applications()
+        .try_into()
+        .unwrap();
+    storage.apply(Command::Rule(RuleCommand::Apply(due)));
+    let rendering = |it: &Storage| it.0.catalog.proxies().next().unwrap().rendering;
+    let generation = rendering(&storage).unwrap();
+    let job = storage.0.catalog.job_of_file(generation).unwrap();
+    for command in rendered(&storage.0.catalog, job, at_ms(60_000)) {
+        storage.apply(command);
+    }
+    storage.apply(Command::PublishGeneration { generation });
+
+    // Other metadata isn't in a proxy.
+    storage.write(2, true);
+    storage.0.lead_files(at_ms(1000));
+    assert_eq!(rendering(&storage), None);
+
+    let mut corrected = probe(1920, 1080, 100, true);
+    corrected.timecode = Some(SourceTimecode {
+        text: "14:00:00:00".to_owned(),
+        drop_frame: false,
+        source: "tmcd".to_owned(),
+    });
+    storage.finish_probe(corrected);
+    storage.0.lead_files(at_ms(1000));
+    let catalog = &storage.0.catalog;
+    assert_eq!(catalog.changes_of(generation), [Change::Timecode]);
+    assert!(!catalog.is_outdated(rendering(&storage).unwrap()));
 }
 
 #[test]

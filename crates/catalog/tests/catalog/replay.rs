@@ -176,7 +176,7 @@ fn next_byte(next: &mut impl FnMut() -> u16) -> u8 {
 /// generation.
 #[test]
 fn random_logs_reach_every_stage() {
-    use catalog::editing::subclip::Status as SubclipStatus;
+    use catalog::editing::file::Status as SubclipStatus;
     use catalog::library::video::Status;
     use catalog::render::generation::Stage;
     use catalog::render::job::Phase;

@@ -11,7 +11,7 @@ use catalog::command::{
     AssignJob, ChangeSubclip, Command, CompleteUpload, CreateSubclip, FailJob, FinishJob,
     JobResult, LoseUnit, ReleaseJob, RenewLease, UnitTotals,
 };
-use catalog::editing::proxy::{ProxyCommand, Status};
+use catalog::editing::proxy::ProxyCommand;
 use catalog::library::query::VideoQuery;
 use catalog::playback::{DeliveryCommand, RequestUnit};
 use catalog::rejection::Reason;
@@ -117,15 +117,9 @@ fn state_of(world: &World, what: &str) -> String {
         };
     }
     if what.starts_with('p') && !what.contains('/') {
-        let status = |status| match status {
-            Status::Queued => "queued",
-            Status::Rendering => "rendering",
-            Status::Ready => "ready",
-            Status::Failed => "failed",
-        };
         return match catalog.proxy(proxy(what)) {
             None => "gone".to_owned(),
-            Some(proxy) => status(catalog.status_of_proxy(proxy)).to_owned(),
+            Some(proxy) => catalog.status_of_proxy(proxy).as_str().to_owned(),
         };
     }
     if what.contains('/') {
@@ -193,12 +187,12 @@ fn find_job<'a>(world: &'a World, word: &str) -> Option<&'a Job> {
     if of.starts_with('c') {
         let subclip = world.catalog.subclip(subclip(of))?;
         let generation = subclip.rendering.or(subclip.rendered)?;
-        return world.catalog.job_of_subclip(subclip.video, generation);
+        return world.catalog.job_of_file(generation).map(AsRef::as_ref);
     }
     if of.starts_with('p') {
         let proxy = world.catalog.proxy(proxy(of))?;
         let generation = proxy.rendering.or(proxy.rendered)?;
-        return world.catalog.job_of_proxy(proxy.video, generation);
+        return world.catalog.job_of_file(generation).map(AsRef::as_ref);
     }
     world
         .catalog

@@ -418,6 +418,7 @@ impl Catalog {
                 | DeliveryCommand::LosePieces(_)
                 | DeliveryCommand::InheritDamage(..),
             )
+            | Command::File(_)
             | Command::InPlace(_)
             | Command::Card(CardCommand::Rename(..))
             | Command::SyncedAudio(AudioSyncCommand::Found(_))
@@ -665,16 +666,17 @@ impl Catalog {
     }
 
     fn on_proxy(&self, command: &ProxyCommand) -> Authorization {
+        let on_existing = |id, action| {
+            self.proxy(id).map_or_else(Authorization::nothing, |proxy| {
+                self.on_video(proxy.video, Permission::Edit, action)
+            })
+        };
         match command {
             ProxyCommand::Create(create) => {
                 self.on_video(create.video, Permission::Edit, Action::ProxyCreate)
             }
-            ProxyCommand::Delete { proxy } => {
-                let proxy = self.proxy(*proxy);
-                proxy.map_or_else(Authorization::nothing, |proxy| {
-                    self.on_video(proxy.video, Permission::Edit, Action::ProxyDelete)
-                })
-            }
+            ProxyCommand::Render { proxy } => on_existing(*proxy, Action::ProxyCreate),
+            ProxyCommand::Delete { proxy } => on_existing(*proxy, Action::ProxyDelete),
             ProxyCommand::SavePreset { preset } | ProxyCommand::SavePresetWithLogo(preset, _) => {
                 Authorization::admin(Action::PresetSave, &preset.name)
             }

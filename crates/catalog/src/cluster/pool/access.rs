@@ -37,8 +37,8 @@ impl Catalog {
 
     /// Whether `job` burns in subtitles, which only a node with the whole catalogue can read.
     pub(crate) fn needs_replica(&self, job: &Job) -> bool {
-        self.proxy_of_job(job)
-            .is_some_and(|proxy| proxy.has_subtitles())
+        self.spec_of_job(job)
+            .is_some_and(|spec| spec.transcript.is_some())
     }
 
     /// Whether `worker` is a pool worker with a running job that reads this original.
@@ -73,14 +73,10 @@ impl Catalog {
             return None;
         };
         let uses_recording = match unit {
-            Unit::Subclip | Unit::Proxy | Unit::FileAudio => {
-                if self.proxy_of_job(job).is_some() || self.pull_of_job(job).is_some() {
-                    let preset = self.preset_of_generation(generation);
-                    preset.is_some_and(|preset| preset.synced_audio)
-                } else {
-                    unit != Unit::Proxy && self.reads_original(job)
-                }
-            }
+            Unit::Subclip | Unit::Proxy | Unit::FileAudio => match self.spec_of(generation) {
+                Some(spec) => spec.output.takes_synced_audio(),
+                None => unit != Unit::Proxy && self.reads_original(job),
+            },
             Unit::Speech(_) => true,
             Unit::Piece(_)
             | Unit::FilePiece(_)

@@ -355,7 +355,7 @@ impl Catalog {
         context.wake(Effect::VideoChanged(pair.recording));
         let key = |pair: &SyncedAudio| (pair.recording, pair.start_ns);
         if self.active_recording(pair.video).map(key) != before.as_ref().map(key) {
-            self.rerender_synced_proxies(context, pair.video);
+            self.rerender_proxies(context, pair.video, |preset| preset.synced_audio);
         }
     }
 

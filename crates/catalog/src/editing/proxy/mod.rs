@@ -1,9 +1,7 @@
 //! Pure: edit proxies and their presets.
 //!
-//! The file of an edit proxy is a separate generation with a single unit, as for a subclip. A proxy
-//! stores a copy of its preset, so later changes to the preset do not affect it.
+//! A proxy stores a copy of its preset, so later changes to the preset do not affect it.
 
-mod file;
 mod overlays;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,12 +11,13 @@ use imbl::OrdMap;
 use protocol::Record;
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
-use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
-use protocol::job::Unit;
+use protocol::id::{BlobHash, GenerationId, NodeId, ProxyId, RuleId, VideoId};
+use protocol::job::{Priority, Unit};
 use protocol::preset::template::Values;
 use protocol::preset::{Lut, LutPart, PRESETS_MAX, Preset};
 use protocol::time::Timestamp;
 
+use super::file::{Reference, Status};
 use super::lut::Luts;
 use crate::Catalog;
 use crate::access::users::Project;
@@ -28,6 +27,7 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::{Map, differing};
 use crate::rejection::Reason;
+use crate::render::generation::{Generation, UnitState};
 use crate::render::job::Job;
 
 /// An edit proxy.
@@ -47,18 +47,9 @@ pub struct Proxy {
     /// The rule that created the proxy, if any.
     #[since(2)]
     pub rule: Option<RuleId>,
-    /// The values of the preset's placeholders when the proxy was last queued.
+    /// The burn-ins of its newest file. [`Self::burn_ins`] reads them.
     #[since(3)]
     pub values: Values,
-}
-
-/// Status of an edit proxy; derived from its record and its job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Status {
-    Queued,
-    Rendering,
-    Ready,
-    Failed,
 }
 
 /// Changes to edit proxies, presets and LUTs. Append only.
@@ -97,6 +88,11 @@ pub enum ProxyCommand {
         lut: BlobHash,
         name: String,
     } = 8,
+    /// Renders the file of a proxy again, if it is outdated or has failed.
+    #[since(7)]
+    Render {
+        proxy: ProxyId,
+    } = 9,
 }
 
 /// Makes an edit proxy of a video.
@@ -137,7 +133,6 @@ pub(crate) struct ProxyTables {
     logos: BTreeMap<BlobHash, Arc<[u8]>>,
     /// The edit proxies of each video, oldest first.
     by_video: Map<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
-    by_generation: Map<GenerationId, ProxyId>,
 }
 
 impl ProxyTables {
@@ -147,27 +142,20 @@ impl ProxyTables {
         proxies.map(|(_, proxy)| proxy.video).collect()
     }
 
-    /// Updates the indexes when a proxy is replaced by `new` or removed.
+    /// Updates the index when a proxy is replaced by `new` or removed.
     fn updated(&mut self, id: ProxyId, new: Option<Proxy>) -> Option<Arc<Proxy>> {
-        let files = |proxy: &Proxy| [proxy.rendering, proxy.rendered].into_iter().flatten();
         let old = self.proxies.remove(&id);
-        if let Some(old) = &old {
-            if let Some(set) = self.by_video.get_mut(&old.video) {
-                set.remove(&(old.created_at, id));
-                if set.is_empty() {
-                    self.by_video.remove(&old.video);
-                }
-            }
-            for generation in files(old) {
-                self.by_generation.remove(&generation);
+        if let Some(old) = &old
+            && let Some(set) = self.by_video.get_mut(&old.video)
+        {
+            set.remove(&(old.created_at, id));
+            if set.is_empty() {
+                self.by_video.remove(&old.video);
             }
         }
         if let Some(new) = new {
             let set = self.by_video.entry(new.video).or_default();
             set.insert((new.created_at, id));
-            for generation in files(&new) {
-                self.by_generation.insert(generation, id);
-            }
             self.proxies.insert(id, Arc::new(new));
         }
         old
@@ -234,33 +222,67 @@ impl Catalog {
         })
     }
 
-    /// The edit proxy whose file is, or will be, in `generation`.
-    pub fn proxy_of_generation(&self, generation: GenerationId) -> Option<&Arc<Proxy>> {
-        let id = self.proxy_tables.by_generation.get(&generation)?;
-        self.proxy_tables.proxies.get(id)
+    /// The proxies whose next file `job` works on.
+    pub(crate) fn proxies_of_job(&self, job: &Job) -> impl Iterator<Item = &Arc<Proxy>> {
+        let file = self.file_of_job(job);
+        let proxies = self.proxies_of_video(job.video);
+        proxies.filter(move |proxy| file.is_some() && proxy.rendering == file)
     }
 
-    /// The job that renders the file of an edit proxy.
-    pub fn job_of_proxy(&self, video: VideoId, generation: GenerationId) -> Option<&Job> {
-        self.job_of_unit(generation, Unit::Proxy)
-            .filter(|job| job.video == video)
-            .map(AsRef::as_ref)
+    pub(crate) fn videos_with_proxies(&self) -> impl Iterator<Item = VideoId> {
+        self.proxy_tables.by_video.keys().copied()
+    }
+
+    /// The proxy that a request for `preset` reuses. Its file may be outdated or have failed.
+    pub fn proxy_with(&self, video: VideoId, preset: &Preset) -> Option<&Arc<Proxy>> {
+        let all = || self.proxies_of_video(video);
+        let is_reusable = |it: &&Arc<Proxy>| it.preset == *preset && self.level.stores_specs();
+        let current = all().find(|proxy| self.is_proxy_current(proxy, preset));
+        current.or_else(|| all().filter(is_reusable).last())
+    }
+
+    /// Whether `proxy` has `preset`, and its newest file is neither outdated nor failed.
+    pub fn is_proxy_current(&self, proxy: &Proxy, preset: &Preset) -> bool {
+        proxy.preset == *preset && !self.needs_render(Reference::Proxy(proxy.id))
+    }
+
+    /// The generation with the file that users can download.
+    pub fn file_of_proxy(&self, proxy: &Proxy) -> Option<&Arc<Generation>> {
+        let published = proxy.rendered.and_then(|id| self.generation(id));
+        published.or_else(|| self.offline_file(proxy))
+    }
+
+    /// The generation whose file is finished but not in the origin yet, and the node that has it.
+    pub fn unpublished_file(&self, proxy: &Proxy) -> Option<(&Arc<Generation>, NodeId)> {
+        let file = self.generation(proxy.rendering?)?;
+        match file.units.get(&Unit::Proxy)? {
+            UnitState::Rendered { node, .. } => Some((file, *node)),
+            UnitState::Pending | UnitState::Published { .. } => None,
+        }
+    }
+
+    /// A file that a disconnected node has rendered. That node serves it until it is in the origin,
+    /// which can take days.
+    fn offline_file(&self, proxy: &Proxy) -> Option<&Arc<Generation>> {
+        let (file, node) = self.unpublished_file(proxy)?;
+        (file.rendered_offline_on == Some(node)).then_some(file)
     }
 
     pub fn status_of_proxy(&self, proxy: &Proxy) -> Status {
-        if proxy.failure.is_some() {
-            Status::Failed
-        } else if self.offline_file(proxy).is_some() {
-            Status::Ready
-        } else if let Some(generation) = proxy.rendering {
-            if self.has_file_started(generation) {
-                Status::Rendering
-            } else {
-                Status::Queued
-            }
-        } else {
-            Status::Ready
+        match self.offline_file(proxy) {
+            Some(_) => Status::Ready,
+            None => self.status_of_files(&proxy.files()),
         }
+    }
+
+    /// The priority of a file that `reference` gets without a request.
+    pub(crate) fn priority_of(&self, reference: Reference) -> Priority {
+        let rule = match reference {
+            Reference::Proxy(id) => self.proxy(id).and_then(|proxy| proxy.rule),
+            Reference::Subclip(_) => None,
+        };
+        let of_rule = |id| self.rule(id).map_or(Priority::Low, |rule| rule.priority);
+        rule.map(of_rule).unwrap_or_default()
     }
 
     /// The saved or built-in preset called `name`.
@@ -300,6 +322,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         match command {
             ProxyCommand::Create(command) => self.create_proxy(context, command),
+            ProxyCommand::Render { proxy } => {
+                self.proxy_or_refuse(proxy)?;
+                Ok(self.request_file(context, Reference::Proxy(proxy)))
+            }
             ProxyCommand::Delete { proxy } => self.delete_proxy(context, proxy),
             ProxyCommand::SavePreset { preset } => self.save_preset(context, preset, None),
             ProxyCommand::SavePresetWithLogo(preset, png) => {
@@ -364,21 +390,21 @@ impl Catalog {
             count(self.proxies_of_video(video).count() + 1),
             count(limits::PROXIES_PER_VIDEO_MAX),
         )?;
-        let frames = probe.video.frames;
-        let generation = self.queue_file(context, video, frames, preset, rule);
+
         let proxy = Proxy {
             id,
             video,
             preset: preset.clone(),
             created_at: context.at,
-            rendering: Some(generation),
+            rendering: None,
             rendered: None,
             failure: None,
             rule,
-            values: self.placeholder_values(&record, preset, context.at),
+            values: Values::new(),
         };
         self.put_proxy(context, proxy);
-        self.split_file(context, generation);
+        let reference = Reference::Proxy(id);
+        self.render_file(context, reference, self.priority_of(reference));
         Ok(())
     }
 
@@ -388,10 +414,8 @@ impl Catalog {
         id: ProxyId,
     ) -> Result<Reply, Rejection> {
         let proxy = self.proxy_or_refuse(id)?;
-        for generation in [proxy.rendering, proxy.rendered].into_iter().flatten() {
-            self.retire_generation(context, generation);
-        }
         self.remove_proxy(context, id);
+        self.release_files(context, &proxy.files());
         Ok(Reply::Done)
     }
 
@@ -480,49 +504,6 @@ impl Catalog {
             .find(|preset| preset.lut == Some(hash))
     }
 
-    /// The edit proxy whose file `job` renders.
-    pub fn proxy_of_job(&self, job: &Job) -> Option<&Arc<Proxy>> {
-        self.proxy_of_generation(self.file_of_job(job)?)
-    }
-
-    /// Whether `job` renders a subclip, an edit proxy, a string-out, a pulled file, segments on demand
-    /// or a transcript. Such a job fails independently of the video's other jobs.
-    pub fn is_independent(&self, job: &Job) -> bool {
-        job.is_on_demand()
-            || job.is_speech()
-            || self.subclip_of_job(job).is_some()
-            || self.proxy_of_job(job).is_some()
-            || self.recipe_of_job(job).is_some()
-            || self.pull_of_job(job).is_some()
-    }
-
-    /// Stores or clears the failure on the subclip, edit proxy or transcript that `job` renders. A
-    /// string-out or a pull reads it from the job. Returns false if the job renders none of these.
-    pub(crate) fn record_failure(
-        &mut self,
-        context: &mut Context,
-        job: &Job,
-        failure: Option<Failure>,
-    ) -> bool {
-        if job.is_speech() {
-            self.record_speech_failure(context, job.video, failure);
-            return true;
-        }
-        if let Some(subclip) = self.subclip_of_job(job) {
-            let mut subclip = (**subclip).clone();
-            subclip.failure = failure;
-            self.put_subclip(context, subclip);
-            return true;
-        }
-        if let Some(proxy) = self.proxy_of_job(job) {
-            let mut proxy = (**proxy).clone();
-            proxy.failure = failure;
-            self.put_proxy(context, proxy);
-            return true;
-        }
-        self.recipe_of_job(job).is_some() || self.pull_of_job(job).is_some()
-    }
-
     pub(crate) fn remove_proxies_of_video(&mut self, context: &mut Context, video: VideoId) {
         let ids: Vec<_> = self.proxies_of_video(video).map(|proxy| proxy.id).collect();
         for id in ids {
@@ -573,18 +554,6 @@ impl Catalog {
             size.map_err(|error| unfit(&preset, &error))?;
         }
         Ok(preset)
-    }
-
-    /// The preset that the file or the pieces in `generation` are encoded with, if there is one.
-    pub fn preset_of_generation(&self, generation: GenerationId) -> Option<&Preset> {
-        let generation = self.file_of(generation);
-        if let Some(proxy) = self.proxy_of_generation(generation) {
-            return Some(&proxy.preset);
-        }
-        if let Some(subclip) = self.subclip_of_generation(generation) {
-            return subclip.preset();
-        }
-        self.generation(generation)?.pull.as_ref()?.preset.as_ref()
     }
 
     pub(crate) fn preset_or_refuse(&self, name: &str) -> Result<Preset, Rejection> {

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use protocol::id::BlobHash;
+use protocol::file::Spec;
+use protocol::id::{BlobHash, ProxyId};
 use protocol::preset::template::{
     DATE, FIRST_FRAME_NUMBER, FRAME_NUMBERS, FROM_PROBE, VALUE_MAX_CHARS, Values,
 };
@@ -26,9 +27,18 @@ const LOGOS_KEPT: usize = 256;
 const TRANSCRIPT_REVISION: &str = "transcript revision";
 
 impl Proxy {
-    /// Whether a transcript is burned in. Only a node with the whole catalogue can read it.
-    pub fn has_subtitles(&self) -> bool {
-        self.values.contains_key(TRANSCRIPT_REVISION)
+    /// The values of the placeholders, and the revision of the transcript.
+    pub(crate) fn burn_ins(&self) -> (Values, Option<BlobHash>) {
+        let mut values = self.values.clone();
+        let revision = values.remove(TRANSCRIPT_REVISION);
+        (values, revision.and_then(|text| text.parse().ok()))
+    }
+
+    /// The [`Self::values`] for a file with `spec`.
+    pub(crate) fn values_of(spec: &Spec) -> Values {
+        let revision = spec.transcript.iter();
+        let revision = revision.map(|it| (TRANSCRIPT_REVISION.to_owned(), it.to_string()));
+        spec.values.clone().into_iter().chain(revision).collect()
     }
 }
 
@@ -71,8 +81,7 @@ impl Catalog {
     }
 
     /// The values of the placeholders in `preset` at the time `at`. Empty values are left out, as
-    /// are those that the worker derives from the probe result. With subtitles, the transcript's
-    /// revision is included, so that a correction outdates the proxy like a changed field.
+    /// are those that the worker derives from the probe result.
     pub(crate) fn placeholder_values(
         &self,
         video: &Video,
@@ -96,19 +105,11 @@ impl Catalog {
             (!value.is_empty()).then(|| (name.to_owned(), value))
         };
         let names = names.filter(|name| !FROM_PROBE.contains(name));
-        let revision = preset.subtitles().and_then(|subtitles| {
-            let transcript = self.default_transcript(video.id, subtitles.language.as_deref())?;
-            Some((
-                TRANSCRIPT_REVISION.to_owned(),
-                transcript.revision.to_string(),
-            ))
-        });
         let mut shown = preset.overlays.iter().flat_map(|it| it.placeholders());
         let number = video.annotation.first_frame_number;
         let is_numbered = number != 0 && shown.any(|name| FRAME_NUMBERS.contains(&name));
         let first = is_numbered.then(|| (FIRST_FRAME_NUMBER.to_owned(), number.to_string()));
-        let values = names.filter_map(entry).chain(revision);
-        values.chain(first).collect()
+        names.filter_map(entry).chain(first).collect()
     }
 
     /// The version in the video's name or its sequence's folder, such as `v002`. Otherwise, its
@@ -132,29 +133,12 @@ impl Catalog {
         format!("v{}", position.unwrap_or(0) + 1)
     }
 
-    /// Whether a value in the proxy's burn-ins or slate has changed. The date doesn't count.
-    pub fn is_proxy_outdated(&self, proxy: &Proxy) -> bool {
-        let Some(video) = self.video(proxy.video) else {
-            return false;
-        };
-        let current = self.placeholder_values(video, &proxy.preset, proxy.created_at);
-        let counts = |(name, _): &(&String, &String)| name.as_str() != DATE;
-        current
-            .iter()
-            .filter(counts)
-            .ne(proxy.values.iter().filter(counts))
-    }
-
-    /// Gives a proxy that is rendered again the date of `at` and the video's current fields.
-    pub(crate) fn refresh_placeholder_values(&self, proxy: &mut Proxy, at: Timestamp) {
-        if let Some(video) = self.video(proxy.video) {
-            proxy.values = self.placeholder_values(video, &proxy.preset, at);
+    /// Records the burn-ins of a proxy's new file, which the sharing guard compares.
+    pub(crate) fn record_burn_ins(&mut self, context: &mut Context, id: ProxyId, spec: &Spec) {
+        if let Ok(mut proxy) = self.proxy_or_refuse(id) {
+            proxy.values = Proxy::values_of(spec);
+            self.put_proxy(context, proxy);
         }
-    }
-
-    /// Whether `proxy` makes it unnecessary to create another one with `preset`.
-    pub fn is_proxy_current(&self, proxy: &Proxy, preset: &Preset) -> bool {
-        proxy.preset == *preset && proxy.failure.is_none() && !self.is_proxy_outdated(proxy)
     }
 }
 

@@ -36,7 +36,7 @@ const NAME_MAX_CHARS: usize = 100;
 const FILTERS_MAX: usize = 20;
 const FILTER_MAX_CHARS: usize = 500;
 /// Maximum number of videos in one command.
-const BATCH_MAX: usize = 100;
+pub(super) const BATCH_MAX: usize = 100;
 /// Rules queue no more jobs while this many are queued. Otherwise a rule that matches the whole
 /// library would fill the catalogue.
 const WAITING_MAX: u64 = 1_000;
@@ -147,8 +147,7 @@ impl Catalog {
     /// Returns the commands that apply rules to matching videos that have not been handled yet,
     /// oldest videos first. Returns only as many as fit into the job queue.
     pub fn due_rule_applications(&self) -> Vec<ApplyRule> {
-        let waiting = self.count_of_queued_jobs();
-        let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
+        let mut free = self.room_for_rules();
         let mut due = Vec::new();
         for rule in self.rules().filter(|rule| rule.is_on) {
             let index = &self.index.videos.by_text;
@@ -166,6 +165,12 @@ impl Catalog {
             });
         }
         due
+    }
+
+    /// The number of files that can be queued without a request.
+    pub(super) fn room_for_rules(&self) -> usize {
+        let free = WAITING_MAX.saturating_sub(self.count_of_queued_jobs());
+        usize::try_from(free).unwrap_or_default()
     }
 
     /// The videos whose ladders have pieces at the front of the queue, if their decodes can be shared
@@ -422,11 +427,11 @@ impl Catalog {
             self.put_video(context, video);
             reply = Reply::Done;
             let same = self
-                .proxies_of_video(id)
-                .find(|proxy| self.is_proxy_current(proxy, &preset))
+                .proxy_with(id, &preset)
+                .filter(|proxy| proxy.failure.is_none())
                 .map(|proxy| (proxy.id, proxy.rendered.is_some()));
             match same {
-                Some((same, true)) => self.delete_outdated(context, rule.id, id, same),
+                Some((same, true)) => self.delete_superseded(context, rule.id, id, same),
                 Some((_, false)) => {}
                 None => {
                     let proxy = context.proxy_id();
@@ -453,7 +458,7 @@ impl Catalog {
 
     /// Deletes the proxies of a video that a rule created and `finished` replaces, unless another
     /// rule needs them. A proxy whose preset was changed during its render replaces none.
-    pub(crate) fn delete_outdated(
+    pub(crate) fn delete_superseded(
         &mut self,
         context: &mut Context,
         rule: RuleId,
@@ -467,23 +472,22 @@ impl Catalog {
             return;
         }
 
-        let outdated = self.proxies_of_video(video).filter(|proxy| {
-            proxy.rule == Some(rule) && proxy.id != finished && !self.is_of_other_rule(proxy, rule)
+        let superseded = self.proxies_of_video(video).filter(|proxy| {
+            let is_needed = self.rules_wanting(proxy).any(|other| other.id != rule);
+            proxy.rule == Some(rule) && proxy.id != finished && !is_needed
         });
-        let outdated: Vec<ProxyId> = outdated.map(|proxy| proxy.id).collect();
-        for proxy in outdated {
+        for proxy in superseded.map(|proxy| proxy.id).collect::<Vec<_>>() {
             drop(self.delete_proxy(context, proxy));
         }
     }
 
-    /// Whether a rule other than `but` needs exactly this proxy.
-    fn is_of_other_rule(&self, proxy: &Proxy, but: RuleId) -> bool {
+    /// The rules that were applied to the video of `proxy`, and need exactly this proxy.
+    pub(super) fn rules_wanting(&self, proxy: &Proxy) -> impl Iterator<Item = &Rule> {
         let applied = self.video(proxy.video).map(|video| &video.rules);
         let applied = applied.into_iter().flat_map(|rules| rules.keys());
         applied
-            .filter(|id| **id != but)
             .filter_map(|id| self.rule(*id))
-            .any(|rule| self.preset(&rule.preset).as_ref() == Some(&proxy.preset))
+            .filter(|rule| self.preset(&rule.preset).as_ref() == Some(&proxy.preset))
     }
 
     /// Makes all rules that use this preset render their proxies again.

@@ -247,7 +247,7 @@ impl Catalog {
         Reply::Done
     }
 
-    /// Retires those of `generations` that have a recipe.
+    /// Retires those of `generations` that have a recipe. A subclip's file only stops being pulled.
     pub(crate) fn prune_recipes(
         &mut self,
         context: &mut Context,
@@ -256,10 +256,19 @@ impl Catalog {
         let mut reply = Reply::Already;
         for id in generations {
             let generation = self.generation(id);
-            if generation.is_some_and(|it| it.has_recipe() && it.stage != Stage::Retired) {
+            let Some(known) = generation.filter(|it| it.has_recipe() && it.stage != Stage::Retired)
+            else {
+                continue;
+            };
+
+            if self.is_referred_to(id) {
+                let mut file = (**known).clone();
+                file.pull = None;
+                self.put_generation(context, file);
+            } else {
                 self.retire_generation(context, id);
-                reply = Reply::Done;
             }
+            reply = Reply::Done;
         }
         reply
     }
@@ -403,7 +412,7 @@ impl Catalog {
 
     fn job_of_step(&self, step: &Step) -> Option<&Job> {
         let generation = step.generation.as_ref()?;
-        self.job_of_subclip(generation.video, generation.id)
+        self.job_of_file(generation.id).map(AsRef::as_ref)
     }
 
     fn failure_of(&self, step: &Step) -> Option<Failure> {

@@ -345,6 +345,9 @@ impl Catalog {
             parts.extend(self.take_strokes(comment).into_iter().map(Part::Stroke));
             self.remove_comment(context, comment);
         }
+        // String-out pieces, pulled files and on-demand renders are caches, so they aren't kept in
+        // the trash.
+        self.prune_recipes(context, self.generation_ids_of_video(id));
         for subclip in self.subclip_ids_of_video(id) {
             parts.extend(
                 self.subclip(subclip)
@@ -353,9 +356,6 @@ impl Catalog {
             self.remove_subclip(context, subclip);
         }
         parts.extend(self.take_proxies(context, id).into_iter().map(Part::Proxy));
-        // String-out pieces, pulled files and on-demand renders are caches, so they aren't kept in
-        // the trash.
-        self.prune_recipes(context, self.generation_ids_of_video(id));
         for parent in [trashed.video.published, trashed.video.building]
             .into_iter()
             .flatten()
@@ -469,6 +469,7 @@ impl Catalog {
                 Part::Stroke(stroke) => self.put_stroke(stroke),
             }
         }
+        self.store_specs(self.generation_ids_of_video(id));
         if let Some(charge) = charge {
             self.load_charge(charge);
         }

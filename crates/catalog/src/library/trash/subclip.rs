@@ -10,6 +10,7 @@ use super::item::{Item, ItemId};
 use crate::Catalog;
 use crate::access::caller::Principal;
 use crate::context::Context;
+use crate::editing::file::Files;
 use crate::editing::subclip::Subclip;
 use crate::outcome::{Rejection, Reply};
 use crate::rejection::Reason;
@@ -46,23 +47,19 @@ impl Catalog {
         context: &mut Context,
         id: SubclipId,
     ) -> Result<Reply, Rejection> {
-        let mut subclip = self.subclip_or_refuse(id)?;
-        let files = [subclip.rendering.take(), subclip.rendered.take()];
-        subclip.failure = None;
+        let subclip = self.subclip_or_refuse(id)?;
         if self.level.trashes_everything() {
             let trashed = TrashedSubclip {
-                subclip: subclip.clone(),
+                subclip: subclip.with_files(Files::default()),
                 deleted_at: context.at,
                 deleted_by: context.by.map(|by| by.who),
                 kept_until: self.kept_until(context.at),
             };
             self.put_item(context, Item::Subclip(Arc::new(trashed)))?;
         }
-        for generation in files.into_iter().flatten() {
-            self.retire_generation(context, generation);
-        }
         self.retitle_links(context, &subclip, "Review");
         self.remove_subclip(context, id);
+        self.release_files(context, &subclip.files());
         Ok(Reply::Done)
     }
 

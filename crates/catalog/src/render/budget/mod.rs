@@ -119,10 +119,10 @@ impl Footprint {
 
     /// For a whole proxy, which may have no job. `None` if its records are gone.
     pub fn of_proxy(catalog: &Catalog, generation: GenerationId) -> Option<Self> {
-        let proxy = catalog.proxy_of_generation(generation)?;
-        let probe = catalog.video(proxy.video)?.probe.as_deref()?;
+        let spec = catalog.spec_of(generation)?;
+        let probe = catalog.video(spec.video)?.probe.as_deref()?;
         let source = Source::new(probe, probe.video.frames, 0);
-        let output = Output::encoded(&proxy.preset, Unit::Proxy, source);
+        let output = Output::encoded(spec.preset()?, Unit::Proxy, source);
         Some(Self::new(output, source))
     }
 

@@ -1,10 +1,11 @@
 //! Pure: describes a job's source and output in the terms that decide its footprint.
 
+use protocol::file::{self, CopyMode, Spec};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::preset::{EditCodec, Preset};
-use protocol::subclip::{Mode, check_smart_render, is_newly_copied};
+use protocol::subclip::{check_smart_render, is_newly_copied};
 
 use crate::Catalog;
 use crate::editing::stringout::render::Content;
@@ -120,7 +121,8 @@ impl<'a> Output<'a> {
             return Some((output, source));
         }
 
-        let preset = catalog.preset_of_generation(generation.id);
+        let spec = catalog.spec_of(generation.id);
+        let preset = spec.as_deref().and_then(Spec::preset);
         let output = match unit {
             Unit::Piece(_) => Self::Renditions {
                 renditions: generation.up_front(),
@@ -139,7 +141,7 @@ impl<'a> Output<'a> {
                     (None, Some(preset)) => Self::encoded(preset, unit, source),
                     (None, None) if unit == Unit::Subclip => {
                         let is_one_file = catalog.sources(video).nth(1).is_none();
-                        Self::of_subclip(catalog, generation, source, is_one_file)?
+                        Self::of_subclip(spec.as_deref()?, source, is_one_file)
                     }
                     (None, None) => Self::H264 { has_audio: false },
                 }
@@ -189,37 +191,27 @@ impl<'a> Output<'a> {
     }
 
     /// The likely output of a subclip or a pull without a preset. Only the file can tell for sure.
-    fn of_subclip(
-        catalog: &Catalog,
-        generation: &Generation,
-        source: Source<'_>,
-        is_one_file: bool,
-    ) -> Option<Self> {
+    fn of_subclip(spec: &Spec, source: Source<'_>, is_one_file: bool) -> Self {
         let probe = source.probe;
-        if probe.is_audio() {
-            return Some(Self::Pcm);
-        }
-        if generation.pull.is_some() {
-            let copy = Self::Copy { is_smart: false };
-            return Some(if is_one_file { Self::Pull } else { copy });
-        }
+        let mode = match spec.output {
+            _ if probe.is_audio() => return Self::Pcm,
+            file::Output::Copy(mode) => mode,
+            file::Output::H264 | file::Output::Preset(_) => return Self::H264 { has_audio: true },
+        };
 
-        let subclip = catalog.subclip_of_generation(generation.id)?;
-        let has_stream = probe.sequence().is_none();
-        let starts_gop = starts_gop(probe, subclip.frames);
+        let starts_gop = starts_gop(probe, spec.frames);
         let copy = Self::Copy {
             is_smart: !starts_gop,
         };
-        let can_copy = has_stream && (starts_gop || check_smart_render(&probe.video).is_ok());
-
-        Some(match subclip.mode {
-            _ if subclip.has_original_quality() && !has_stream => Self::Small,
-            _ if subclip.has_original_quality() && can_copy => copy,
-            _ if subclip.has_original_quality() => Self::master(source),
-            Mode::Instant if has_stream => Self::Copy { is_smart: false },
-            Mode::Smart if can_copy && !is_newly_copied(probe) => copy,
-            _ => Self::H264 { has_audio: true },
-        })
+        let can_copy = starts_gop || check_smart_render(&probe.video).is_ok();
+        match mode {
+            CopyMode::Gops if is_one_file => Self::Pull,
+            CopyMode::Gops | CopyMode::Instant => Self::Copy { is_smart: false },
+            CopyMode::Original if can_copy => copy,
+            CopyMode::Original => Self::master(source),
+            CopyMode::Smart if can_copy && !is_newly_copied(probe) => copy,
+            CopyMode::Smart => Self::H264 { has_audio: true },
+        }
     }
 
     /// The most threads that the worker can keep busy.

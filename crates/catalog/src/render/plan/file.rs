@@ -1,74 +1,125 @@
-//! Pure: decides whether a proxy or an encoded subclip is rendered in pieces, and cuts it.
+//! Pure: decides whether an encoded file is rendered in pieces, and cuts it.
+//!
+//! The scheduler puts the plan into a command, so the figures can change without a format level.
 
+use protocol::file::{Output, Spec};
 use protocol::id::GenerationId;
 use protocol::media::probe::{Keyframes, Probe};
 use protocol::media::{FrameRange, Ladder};
-use protocol::preset::{EditCodec, Preset};
+use protocol::preset::EditCodec;
 
 use super::pieces::{
     gop_and_segment, merge_middle, pieces, segment_count, shared_piece, split_last_segments,
 };
-use crate::Catalog;
+use crate::cluster::node::Node;
 use crate::library::video::Video;
+use crate::render::file_pieces::SplitFile;
 use crate::render::scheduler::view::is_hardware;
+use crate::{Catalog, legacy};
 
-/// A shorter file is one job, unless it has [`LONG_PIXELS`]. Its join would cost more than it saves.
-const LONG_MS: u64 = 60_000;
-/// The pixels in a minute of 1080p25.
-const LONG_PIXELS: u64 = 1920 * 1080 * 25 * 60;
+/// The figures that decide whether a file is split, and whether it shares a ladder's decode.
+pub(crate) struct Tuning {
+    pub(crate) machines_min: u64,
+    /// A shorter file is one job, unless it has `long_pixels`. Its join would cost more than it saves.
+    pub(crate) long_ms: u64,
+    pub(crate) long_pixels: u64,
+    /// A proxy of a lower priority can make the ladder take this much longer.
+    pub(crate) delay_max_percent: u64,
+    // The costs of a pixel, in percent of that of encoding a pixel of a rendition.
+    pub(crate) proxy_percent: u64,
+    pub(crate) decoding_percent: u64,
+    pub(crate) slow_decoding_percent: u64,
+}
+
+const TUNING: Tuning = Tuning {
+    // One node gains no speed, but keeps the finished pieces when it restarts.
+    machines_min: 1,
+    long_ms: 60_000,
+    long_pixels: 1920 * 1080 * 25 * 60,
+    delay_max_percent: 20,
+    proxy_percent: 100,
+    decoding_percent: 30,
+    slow_decoding_percent: 100,
+};
+
+type IsOnline<'a> = &'a dyn Fn(&Node) -> bool;
 
 impl Catalog {
-    /// The pieces of a file with `frames` of `video`; empty if it is one job. Without a `preset`, it
-    /// is a subclip in `encode` mode.
+    pub(crate) fn tuning(&self) -> &'static Tuning {
+        if self.level.stores_specs() {
+            &TUNING
+        } else {
+            &legacy::files::TUNING
+        }
+    }
+
+    /// The pieces of the queued `file`; `None` if it is one job, or has been split.
+    pub(crate) fn plan_split(
+        &self,
+        file: GenerationId,
+        is_online: IsOnline<'_>,
+    ) -> Option<SplitFile> {
+        let (generation, _) = self.splittable(file)?;
+        let (video, spec) = (self.video(generation.video)?, self.spec_of(file)?);
+        let is_copy = matches!(spec.output, Output::Copy(_));
+        if is_copy || !self.can_join() || (spec.is_proxy && self.is_on_location(video)) {
+            return None;
+        }
+
+        let frames = *generation.pieces.first()?;
+        let pieces = self
+            .plan_file_like_ladder(file, video, &spec, is_online)
+            .unwrap_or_else(|| self.plan_file(video, frames, &spec, is_online));
+        let plan = SplitFile { file, pieces };
+        // Earlier format levels take the ladder's pieces unchecked.
+        let is_valid = plan.covers(frames) || !self.level.stores_specs();
+        (plan.pieces.len() > 1 && is_valid).then_some(plan)
+    }
+
+    /// The pieces of a file with `frames` of `video`; empty if it is one job.
     pub(crate) fn plan_file(
         &self,
         video: &Video,
         frames: FrameRange,
-        preset: Option<&Preset>,
+        spec: &Spec,
+        is_online: IsOnline<'_>,
     ) -> Vec<FrameRange> {
-        let Some(probe) = video.probe.as_deref() else {
+        let probe = video.probe.as_deref().filter(|probe| {
+            probe.video.random_access
+                && !probe.is_audio()
+                && !probe.is_still()
+                && is_long(probe, frames, self.tuning())
+                && !(suits_gpu(probe, spec) && self.has_gpu_encoder(is_online))
+        });
+        let Some(probe) = probe else {
             return Vec::new();
         };
+
         let pool_workers = self.possible_pool_workers(video.id);
         let machines = self.permanent_renderers().count() as u64 + pool_workers;
-
-        let is_split = self.level.renders_files_in_pieces()
-            && machines > 1
-            && self.can_join()
-            && probe.video.random_access
-            && !probe.is_audio()
-            && !probe.is_still()
-            && is_long(probe, frames)
-            && !self.has_gpu_encoder_for(probe, preset);
-        if !is_split {
+        if machines < self.tuning().machines_min {
             return Vec::new();
         }
-        cut(
-            probe,
-            frames,
-            machines,
-            self.permanent_slots() + pool_workers,
-        )
+        let slots = self.permanent_slots() + pool_workers;
+        cut(probe, frames, machines, slots)
     }
 
-    /// The pieces of the ladder, if the proxy `file` is to share their decode. It is empty if the
-    /// ladder has only one. GPUs decode cheaply, so a cluster that mostly uses them doesn't share.
-    pub(crate) fn plan_file_like_ladder(
+    /// The pieces of the ladder, if the proxy `file` is to share their decode. GPUs decode cheaply, so
+    /// a cluster that mostly uses them doesn't share.
+    fn plan_file_like_ladder(
         &self,
         file: GenerationId,
         video: &Video,
-        preset: Option<&Preset>,
+        spec: &Spec,
+        is_online: IsOnline<'_>,
     ) -> Option<Vec<FrameRange>> {
         let ladder = self.ladder_to_share(file)?;
         let pool_workers = self.possible_pool_workers(video.id);
-        let uses_gpus = self.slots_with_gpus(pool_workers).is_some()
-            || self.has_gpu_encoder_for(video.probe.as_deref()?, preset);
+        let prefers_gpus = self.slots_with_gpus(pool_workers).is_some()
+            || suits_gpu(video.probe.as_deref()?, spec);
 
-        let pieces = match ladder.pieces.as_slice() {
-            [_] => &[],
-            pieces => pieces,
-        };
-        (self.can_join() && !uses_gpus).then(|| pieces.to_vec())
+        let uses_gpus = prefers_gpus && self.has_gpu_encoder(is_online);
+        (!uses_gpus).then(|| ladder.pieces.clone())
     }
 
     fn can_join(&self) -> bool {
@@ -76,20 +127,39 @@ impl Catalog {
             .any(|node| !node.encoders.is_empty())
     }
 
-    /// Whether a node could encode the file on its GPU. All pieces need the same H.264 parameter sets,
-    /// so they are encoded with x264, and several nodes can be slower at that than one GPU.
-    fn has_gpu_encoder_for(&self, probe: &Probe, preset: Option<&Preset>) -> bool {
-        let suits_gpu = preset.map_or(!probe.video.hdr, |it| it.codec == EditCodec::H264Intra);
-        let mut encoders = self.permanent_renderers().flat_map(|node| &node.encoders);
-        suits_gpu && encoders.any(|name| is_hardware(name))
+    fn has_gpu_encoder(&self, is_online: IsOnline<'_>) -> bool {
+        let has_one = |node: &Node| node.encoders.iter().any(|name| is_hardware(name));
+        self.permanent_renderers()
+            .any(|node| has_one(node) && is_online(node))
+    }
+
+    /// Whether `video` is at a site with one rendering node, across a link from the origin. Pieces
+    /// would be no faster there, and the file would come back over the link after its join.
+    fn is_on_location(&self, video: &Video) -> bool {
+        self.home_site(video).is_some_and(|home| {
+            let origin_sites = self.origin_sites();
+            let renderers = self.permanent_members().filter(|it| it.slots > 0);
+
+            !origin_sites.is_empty()
+                && !origin_sites.contains(&home)
+                && renderers.filter(|node| node.site == home).count() == 1
+                && self.pools().all(|pool| pool.site != home)
+        })
     }
 }
 
-fn is_long(probe: &Probe, frames: FrameRange) -> bool {
+/// Whether a GPU could encode the file. All pieces need the same H.264 parameter sets, so they are
+/// encoded with x264, and several nodes can be slower at that than one GPU.
+fn suits_gpu(probe: &Probe, spec: &Spec) -> bool {
+    let preset = spec.preset();
+    preset.map_or(!probe.video.hdr, |it| it.codec == EditCodec::H264Intra)
+}
+
+fn is_long(probe: &Probe, frames: FrameRange, tuning: &Tuning) -> bool {
     let size = probe.video.coded;
     let pixels = u64::from(size.width) * u64::from(size.height);
-    frames.len() >= probe.video.frame_rate.frames_in_ms(LONG_MS)
-        || frames.len().saturating_mul(pixels) >= LONG_PIXELS
+    frames.len() >= probe.video.frame_rate.frames_in_ms(tuning.long_ms)
+        || frames.len().saturating_mul(pixels) >= tuning.long_pixels
 }
 
 /// Cuts `frames` like a ladder with the default segments, and moves the cuts to keyframes.
@@ -158,7 +228,7 @@ mod tests {
     fn pieces_cover_the_range_and_start_at_keyframes() {
         for (seconds, gop) in [(61, 1), (90, 12), (600, 250), (3600, 600), (36_000, 30)] {
             let probe = source(seconds, gop);
-            for (start, machines) in [(0, 2), (7, 8), (100, 300)] {
+            for (start, machines) in [(0, 1), (0, 2), (7, 8), (100, 300)] {
                 let end = probe.video.frames - start;
                 let pieces = cut(&probe, FrameRange { start, end }, machines, machines);
 
@@ -178,7 +248,7 @@ mod tests {
     #[test]
     fn a_file_is_long_by_its_duration_or_its_pixels() {
         let mut probe = source(3600, 30);
-        let is_long_at = |probe: &Probe, end| is_long(probe, FrameRange { start: 0, end });
+        let is_long_at = |probe: &Probe, end| is_long(probe, FrameRange { start: 0, end }, &TUNING);
         (probe.video.coded.width, probe.video.coded.height) = (640, 360);
         assert!(!is_long_at(&probe, 1799) && is_long_at(&probe, 1800));
         (probe.video.coded.width, probe.video.coded.height) = (3840, 2160);

@@ -1,7 +1,7 @@
 //! Pure: plans the generation that renders a video.
 
 mod audio;
-mod file;
+pub(crate) mod file;
 mod pieces;
 mod renditions;
 mod sequence;

@@ -5,6 +5,7 @@ use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 use crate::render::plan::{audio_encoded_frames, has_independent_audio};
 use protocol::cluster::throughput::{Product, SourceKind};
+use protocol::file::{CopyMode, Output};
 use protocol::job::Unit;
 use protocol::media::{FrameRange, Rendition};
 
@@ -32,21 +33,19 @@ pub struct Workload {
 /// Returns `None` for a job whose speed isn't measured.
 pub fn workload(catalog: &Catalog, job: &Job) -> Option<Workload> {
     let (generation, unit) = unit_of(catalog, job)?;
+    let spec = catalog.spec_of_job(job);
+    let output = spec.as_ref().map(|spec| &spec.output);
     let product = match unit {
         _ if job.join.is_some() => return None,
         Unit::Piece(_) => Product::Piece,
-        Unit::FilePiece(_) if catalog.preset_of_generation(generation.id).is_some() => {
-            Product::Proxy
-        }
-        // Speeds are measured for the modes of subclips, which encode H.264.
-        Unit::Subclip if generation.has_recipe() => return None,
-        Unit::Subclip
-            if generation.counts_as_original && !catalog.is_smart_subclip(generation.id) =>
-        {
-            return None;
-        }
-        Unit::Subclip if catalog.preset_of_generation(generation.id).is_some() => return None,
-        Unit::Subclip | Unit::FilePiece(_) => Product::Subclip,
+        Unit::FilePiece(_) if matches!(output, Some(Output::Preset(_))) => Product::Proxy,
+        Unit::FilePiece(_) => Product::Subclip,
+        // Speeds are measured for the subclips that encode H.264.
+        Unit::Subclip => match output? {
+            Output::H264 | Output::Copy(CopyMode::Smart) => Product::Subclip,
+            Output::Copy(CopyMode::Instant) if !generation.counts_as_original => Product::Subclip,
+            Output::Copy(_) | Output::Preset(_) => return None,
+        },
         Unit::Proxy => Product::Proxy,
         Unit::Audio(_) | Unit::FileAudio | Unit::Stills | Unit::Subtitles | Unit::Speech(_) => {
             return None;

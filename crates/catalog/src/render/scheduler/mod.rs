@@ -32,6 +32,7 @@ pub mod reason;
 pub mod retry;
 pub mod short_videos;
 mod speed;
+mod split;
 mod stall;
 mod transfer;
 pub mod view;
@@ -45,6 +46,8 @@ use protocol::time::Timestamp;
 
 use crate::Command;
 use crate::cluster::pool::{Departure, PoolCommand};
+use crate::editing::file::FileCommand;
+use crate::render::file_pieces::SplitFile;
 use crate::render::job::Placement;
 pub use blocked::Blocked;
 pub use history::History;
@@ -102,6 +105,7 @@ pub enum Decision {
     RemoveWorker {
         node: NodeId,
     },
+    Split(SplitFile),
 }
 
 impl Decision {
@@ -183,6 +187,7 @@ impl From<Decision> for Command {
                 reason,
                 node,
             }),
+            Decision::Split(plan) => Self::File(FileCommand::Split(plan)),
             Decision::RemoveWorker { node } => Self::Pool(PoolCommand::RemoveWorker {
                 node,
                 why: Departure::Lost,
@@ -208,6 +213,7 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
     let expired = lease::expired_uploads(view, now).map(|upload| Decision::ExpireUpload { upload });
     let lost = lease::lost_units(view, now).map(Decision::lose);
     let mut decisions: Vec<Decision> = released.chain(expired).chain(lost).collect();
+    decisions.extend(view.splits.iter().cloned().map(Decision::Split));
     let planned = dry_run(rules);
     // Only a round that changes nothing shows which slots are really idle: the next one may see
     // released jobs, or jobs that didn't fit into this view.

@@ -51,7 +51,10 @@ pub(super) fn of(catalog: &Catalog, job: &Job) -> Needs {
         needs.add_audio(recording);
     }
     let encodes_video = job.join.is_none() && unit != Unit::FileAudio;
-    if encodes_video && let Some(preset) = catalog.preset_of_generation(generation) {
+    if encodes_video
+        && let Some(spec) = catalog.spec_of(generation)
+        && let Some(preset) = spec.preset()
+    {
         needs.features.extend(features(preset));
     }
 

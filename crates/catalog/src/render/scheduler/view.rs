@@ -18,12 +18,13 @@ use protocol::worker::Encoder;
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
 use super::short_videos::ShortVideos;
-use super::{OnDemandView, duplicate, needs, pool};
+use super::{OnDemandView, duplicate, needs, pool, split};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
 use crate::library::video::Video;
 use crate::render::budget::{Footprint, Machine};
+use crate::render::file_pieces::SplitFile;
 use crate::render::generation::Generation;
 use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};
 
@@ -47,6 +48,8 @@ const RECONNECTS_WITHIN: Span = Span::from_secs(60);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct View {
     pub waiting: BTreeMap<JobId, WaitingJob>,
+    /// The queued files that are rendered in pieces. Their jobs aren't in `waiting`.
+    pub splits: Vec<SplitFile>,
     pub running: BTreeMap<JobId, RunningJob>,
     /// The second attempts of the running jobs that have one.
     pub duplicates: BTreeMap<JobId, RunningJob>,
@@ -529,6 +532,7 @@ impl View {
         for job in pool::hidden_jobs(catalog, &view, now) {
             view.waiting.insert(job.id, describe(job));
         }
+        split::plan_files(catalog, &mut view, now);
         view.on_demand = OnDemandView::of(catalog, &view);
         view.short_videos = ShortVideos::of(catalog, &view);
         view.cached = cached_originals(catalog, &view, now);

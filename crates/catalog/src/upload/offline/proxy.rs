@@ -2,9 +2,9 @@
 
 use protocol::Record;
 use protocol::failure::Failure;
+use protocol::file::Spec;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
-use protocol::media::FrameRange;
 use protocol::preset::Preset;
 use protocol::preset::template::Values;
 use protocol::time::Timestamp;
@@ -12,6 +12,7 @@ use protocol::time::Timestamp;
 use crate::Catalog;
 use crate::command::UnitTotals;
 use crate::context::Context;
+use crate::editing::file::{Choice, File};
 use crate::editing::proxy::Proxy;
 use crate::library::video::Video;
 use crate::limits::PROXIES_PER_VIDEO_MAX;
@@ -39,6 +40,9 @@ pub struct PendingProxy {
     pub failure: Option<Failure>,
     pub at: Timestamp,
     pub node: NodeId,
+    /// The inputs as the node saw them. The cluster replaces the file if they have changed.
+    #[since(7)]
+    pub spec: Option<Box<Spec>>,
 }
 
 impl PendingProxy {
@@ -79,11 +83,12 @@ impl Catalog {
     ) -> Option<PendingProxy> {
         let (rule, video) = (self.rule(rule)?, self.media_file(video)?);
         let (preset, probe) = (self.preset(&rule.preset)?, video.probe.as_deref()?);
+        let spec = self.resolve(video, &Choice::of_proxy(video, &preset), at);
 
         let is_one_file = video.sequence().is_none()
-            && video.shown_from.is_none()
-            && self.sources(video).count() == 1
-            && !(preset.synced_audio && self.active_recording(video.id).is_some());
+            && spec.source.files == [video.id]
+            && spec.audio.recording.is_empty()
+            && spec.transcript.is_none();
         let is_allowed = !preset.counts_as_original()
             || self.allows_original_at(video.project, &self.node(node)?.site);
         let has_one = self
@@ -94,7 +99,6 @@ impl Catalog {
             return None;
         }
 
-        let values = self.placeholder_values(video, &preset, at);
         let planned = PendingProxy {
             id,
             video: video.id,
@@ -103,14 +107,14 @@ impl Catalog {
             rule: rule.id,
             revision: rule.revision,
             preset,
-            values,
+            values: Proxy::values_of(&spec),
             totals: None,
             failure: None,
             at,
             node,
+            spec: self.level.stores_specs().then(|| Box::new(spec)),
         };
-        let record = record_of(&planned);
-        (!record.has_subtitles() && self.accepts(&planned)).then_some(planned)
+        self.accepts(&planned).then_some(planned)
     }
 
     /// Adds a finished proxy, whose file is in the outbox of its node. Returns whether it is new.
@@ -145,12 +149,11 @@ impl Catalog {
             drop(self.delete_proxy(context, proxy));
         }
 
-        let end = video.probe.as_ref().map_or(0, |probe| probe.video.frames);
-        let (id, frames) = (pending.generation, FrameRange { start: 0, end });
+        let choice = Choice::of_proxy(&video, &pending.preset);
         let mut file = Generation {
-            counts_as_original: pending.preset.counts_as_original(),
             rendered_offline_on: Some(pending.node),
-            ..Generation::of_file(id, video.id, Unit::Proxy, frames, context.at)
+            file: pending.spec.as_deref().cloned().map(File::new),
+            ..choice.generation(pending.generation, video.id, context.at)
         };
         if let Some(totals) = pending.totals {
             // The result of any later attempt replaces one with epoch 0.
@@ -170,6 +173,7 @@ impl Catalog {
         }
         self.put_generation(context, file);
         self.put_proxy(context, record_of(pending));
+        self.store_specs(vec![pending.generation]);
         true
     }
 

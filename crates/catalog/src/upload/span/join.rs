@@ -346,13 +346,7 @@ impl Catalog {
                 self.separate(context, file, is_on_card);
             }
         }
-        let proxies: Vec<_> = self.proxies_of_video(id).cloned().collect();
-        for old in proxies {
-            // The proxy exists, and its preset suited a file of the same format.
-            drop(self.delete_proxy(context, old.id));
-            let new = context.proxy_id();
-            drop(self.queue_proxy(context, new, id, &old.preset, old.rule));
-        }
+        self.recreate_proxies(context, id);
         if is_take {
             self.update_synced_videos(context, id);
         }

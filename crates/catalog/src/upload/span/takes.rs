@@ -188,7 +188,7 @@ impl Catalog {
     pub(super) fn update_synced_videos(&mut self, context: &mut Context, take: VideoId) {
         let pairs = self.matches_of_recording(take).filter(|pair| pair.is_used);
         for video in pairs.map(|pair| pair.video).collect::<Vec<_>>() {
-            self.rerender_synced_proxies(context, video);
+            self.rerender_proxies(context, video, |preset| preset.synced_audio);
         }
         self.wake_videos_of_recording(context, take);
     }

@@ -7,15 +7,16 @@ use std::sync::Arc;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::origin::{OriginCommand, Plan, Step};
 use catalog::command::{AssignJob, CreateSubclip, LoseUnit};
-use catalog::editing::proxy::{ProxyCommand, Status};
+use catalog::editing::file::{FileCommand, Status};
+use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
 use catalog::playback::DeliveryCommand;
 use catalog::render::budget::{Footprint, Machine, Share};
-use catalog::render::file_pieces::LosePieces;
+use catalog::render::file_pieces::{LosePieces, SplitFile};
 use catalog::render::generation::Stage;
 use catalog::render::job::{Class, Job, Kind, State};
 use catalog::render::priority::{PriorityCommand, SetPriority};
-use catalog::render::scheduler::View;
+use catalog::render::scheduler::{Decision, View, plan};
 use catalog::{Command, Reply};
 use proptest::prelude::*;
 use protocol::cluster::origin::Location;
@@ -27,17 +28,27 @@ use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use testkit::commands;
 use testkit::world::{
-    World, add, at_ms, complete, finish_probe, node, probe, proxy_id, rendered, subclip_id,
-    video_id,
+    World, add, at_ms, complete, finish_probe, fresh_reports, node, probe, proxy_id, rendered,
+    subclip_id, video_id,
 };
 
 const NODE: NodeId = NodeId(1);
+
+fn create_proxy(preset: &str) -> Command {
+    commands::create_proxy(proxy_id(1), video_id(1), preset)
+}
 
 struct Farm(World);
 
 impl Farm {
     /// A cluster with one video, and a proxy of it.
     fn of(level: FormatLevel, nodes: u64, frames: u64) -> Self {
+        let mut farm = Self::without_proxy(level, nodes, frames);
+        farm.apply(create_proxy("prores-proxy"));
+        farm
+    }
+
+    fn without_proxy(level: FormatLevel, nodes: u64, frames: u64) -> Self {
         let mut farm = Self(World::at_level(level));
         for id in 1..=nodes {
             farm.apply(commands::announce(node(id)));
@@ -45,11 +56,6 @@ impl Farm {
         add(&mut farm.0, 1, "a.mp4", 0);
         complete(&mut farm.0, 1);
         finish_probe(&mut farm.0, 1, probe(640, 360, frames, true));
-        farm.apply(commands::create_proxy(
-            proxy_id(1),
-            video_id(1),
-            "prores-proxy",
-        ));
         farm
     }
 
@@ -59,6 +65,7 @@ impl Farm {
 
     fn apply(&mut self, command: Command) -> Reply {
         let reply = self.0.apply(at_ms(0), command).reply.expect("in order");
+        self.0.lead_files(at_ms(0));
         self.0.assert_invariants();
         reply
     }
@@ -218,15 +225,64 @@ fn the_job_of_a_proxy_joins_its_pieces_once_all_are_in_the_origin() {
 }
 
 #[test]
-fn a_short_video_one_node_and_an_older_format_level_get_one_job() {
-    let newest = FormatLevel::NEWEST;
-    for (level, nodes, frames) in [
-        (newest, 2, 1001),
-        (newest, 1, 3001),
-        (FormatLevel::FIFTH, 2, 3001),
+fn a_long_video_is_split_even_on_one_node() {
+    let (newest, sixth) = (FormatLevel::NEWEST, FormatLevel::new(6));
+    for (level, nodes, frames, is_split) in [
+        (newest, 2, 1001, false),
+        (newest, 1, 3001, true),
+        (sixth, 1, 3001, false),
+        (sixth, 2, 3001, true),
+        (FormatLevel::FIFTH, 2, 3001, false),
     ] {
         let farm = Farm::of(level, nodes, frames);
-        assert_eq!((farm.pieces().len(), farm.join().join), (0, None));
+        let split = (farm.pieces().len() > 1, farm.join().join.is_some());
+        assert_eq!(split, (is_split, is_split), "{level:?}, {nodes} nodes");
+    }
+}
+
+#[test]
+fn a_long_file_never_starts_before_its_plan_and_a_short_one_needs_none() {
+    for (frames, is_long) in [(3001, true), (1001, false)] {
+        let mut farm = Farm::without_proxy(FormatLevel::NEWEST, 2, frames);
+        farm.0.apply(at_ms(0), create_proxy("prores-proxy"));
+
+        let reports = fresh_reports(&farm.0.catalog, at_ms(0));
+        let view = View::of(&farm.0.catalog, &reports, at_ms(0));
+        let is_split = |it: &Decision| matches!(it, Decision::Split(_));
+        assert_eq!(plan(&view, at_ms(0)).iter().any(is_split), is_long);
+        assert_eq!(view.waiting.contains_key(&farm.join().id), !is_long);
+    }
+}
+
+#[test]
+fn a_gpu_that_is_offline_does_not_keep_a_file_whole() {
+    let mut farm = Farm::without_proxy(FormatLevel::NEWEST, 2, 3001);
+    let mut workstation = node(3);
+    workstation.encoders.push("nvh264enc".to_owned());
+    farm.apply(commands::announce(workstation));
+    farm.apply(create_proxy("h264-intra"));
+    assert_eq!(farm.pieces(), []);
+
+    let mut reports = fresh_reports(&farm.0.catalog, at_ms(0));
+    reports.remove(&NodeId(3));
+    let view = View::of(&farm.0.catalog, &reports, at_ms(0));
+    assert_eq!(view.splits.len(), 1);
+}
+
+#[test]
+fn a_plan_must_have_exactly_the_frames_of_its_file() {
+    let mut farm = Farm::of(FormatLevel::NEWEST, 2, 1001);
+    for (ranges, is_accepted) in [
+        ([(0, 500), (501, 1001)], false),
+        ([(0, 500), (500, 1000)], false),
+        ([(0, 0), (0, 1001)], false),
+        ([(0, 500), (500, 1001)], true),
+        ([(0, 400), (400, 1001)], false),
+    ] {
+        let pieces = ranges.map(|(start, end)| FrameRange { start, end }).into();
+        let file = farm.file();
+        let split = Command::File(FileCommand::Split(SplitFile { file, pieces }));
+        assert_eq!(farm.0.apply(at_ms(0), split).reply.is_ok(), is_accepted);
     }
 }
 
@@ -410,7 +466,7 @@ fn some_step(farm: &Farm, verb: u8, pick: u16) -> Vec<Command> {
         11 | 12 => {
             let pieces = jobs.iter().filter(|it| {
                 catalog
-                    .job_of_proxy(video, catalog.file_of_job(it).expect("a file"))
+                    .job_of_file(catalog.file_of_job(it).expect("a file"))
                     .is_none_or(|own| own.id != it.id)
             });
             pieces
@@ -433,6 +489,7 @@ proptest! {
             for command in some_step(&farm, verb, pick) {
                 farm.0.apply(at_ms(0), command);
             }
+            farm.0.lead_files(at_ms(0));
             farm.0.assert_invariants();
         }
     }

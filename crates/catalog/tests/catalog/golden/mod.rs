@@ -27,6 +27,7 @@ use catalog::cluster::membership::{
 };
 use catalog::cluster::node::Role;
 use catalog::command::{Command, JobResult, UnitTotals};
+use catalog::editing::file::FileCommand;
 use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand, ProxyRecord};
 use catalog::editing::subclip::Subclip;
 use catalog::idempotency::{IdempotencyKey, StoredReplies};
@@ -257,6 +258,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             ProxyCommand::DeletePreset { .. } => "proxy_delete_preset",
             ProxyCommand::SaveLut { .. } => "proxy_save_lut",
             ProxyCommand::DeleteLut { .. } => "proxy_delete_lut",
+            ProxyCommand::Render { .. } => "proxy_render",
             ProxyCommand::RenameLut { .. } => "proxy_rename_lut",
             ProxyCommand::SaveLutPart(_) => "proxy_save_lut_part",
             ProxyCommand::SavePresetWithLogo(..) => "proxy_save_preset_with_logo",
@@ -307,6 +309,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::SyncedAudio(command) => audio_sync::name_of(command),
         Command::SetColourTransform(_) => "set_look",
         Command::SetGrade(_) => "set_grade",
+        Command::File(FileCommand::Split(_)) => "file_split",
+        Command::File(FileCommand::Replace(_)) => "file_replace",
         Command::Pull(command) => pulls::name_of(command),
         Command::SetSubclipQuality(_) => "set_subclip_quality",
         Command::Access(command) => match command {
@@ -1348,7 +1352,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(audio_sync::commands());
     commands.extend(colour_transforms::commands());
     commands.extend(pulls::commands());
-    commands.push(file_pieces::command());
+    commands.extend(file_pieces::commands());
     commands.extend(safety::commands());
     commands.extend(upload_links::commands());
     commands.extend(pools::commands());

@@ -113,8 +113,14 @@ pub(super) fn check_proxies(golden: &mut Golden) {
         failure: None,
         at: at_ms(5),
         node: NodeId(1),
+        spec: None,
     });
     golden.check_since(6, "pending_proxy", &Item::Proxy(proxy.clone()));
+    let with_spec = Item::Proxy(Box::new(PendingProxy {
+        spec: Some(Box::default()),
+        ..(*proxy).clone()
+    }));
+    golden.check("pending_proxy_with_spec", &with_spec);
     let adoption = Command::Offline(vec![SyncStep::Proxy(proxy)]);
     golden.check("command_offline_proxy", &adoption);
 

@@ -166,10 +166,12 @@ fn review_files_and_string_outs_follow_the_default_audio() {
         ..AudioChoice::default()
     };
     farm.choose(solo).unwrap();
+    farm.lead_files();
     assert_eq!(file(&farm, 2), review_file);
     assert!(!farm.catalog().can_advance(timeline));
 
     farm.choose(channel(0)).unwrap();
+    farm.lead_files();
     assert_eq!(file(&farm, 1), edit_proxy);
     assert_ne!(file(&farm, 2), review_file);
     assert!(farm.catalog().can_advance(timeline));

@@ -90,6 +90,10 @@ impl Farm {
         self.apply(command).expect("accepted");
     }
 
+    fn lead_files(&mut self) {
+        self.world.lead_files(self.world.catalog.at());
+    }
+
     fn request(&self, viewer: u64, stream: Stream, segment: u32, prefetch: u8) -> RequestSegment {
         RequestSegment {
             generation: self.parent,

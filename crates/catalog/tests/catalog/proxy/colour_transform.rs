@@ -150,6 +150,7 @@ fn a_grade_renders_the_proxies_with_a_lut_again() {
         let (video, grade, before) = (video_id(number), Some(grade), files(&world));
         let outcome = world.apply(at_ms(3000), SetGrade { video, grade }.into());
         outcome.reply.expect("a video");
+        world.lead_files(at_ms(3000));
         world.assert_invariants();
         [0, 1].map(|at| files(&world)[at] != before[at])
     };

@@ -1,7 +1,8 @@
 //! Edit proxies, review files and pulls.
 
 mod colour_transform;
+mod files;
 mod offline;
 mod pulls;
 pub(crate) mod review_files;
-mod rules;
+pub(crate) mod rules;

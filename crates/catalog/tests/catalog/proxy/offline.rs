@@ -2,12 +2,14 @@
 
 use catalog::access::caller::{Actor, Principal};
 use catalog::command::{Command, UnitTotals};
-use catalog::editing::proxy::Status;
+use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
+use catalog::editing::file::Status;
 use catalog::library::trash::TrashCommand;
 use catalog::upload::offline::{File, Item, PendingProxy};
 use catalog::{Catalog, Reply};
+use protocol::file::Change;
 use protocol::format_level::FormatLevel;
-use protocol::id::{GenerationId, NodeId, ProxyId};
+use protocol::id::{GenerationId, NodeId, ProjectId, ProxyId};
 use testkit::world::{World, at_ms, blob, offline_file, probe, totals, video_id};
 
 use super::rules::{Library, rule};
@@ -116,6 +118,25 @@ fn a_proxy_is_planned_once_and_is_ready_before_the_sync() {
         assert_eq!(view.file_of_proxy(shown).is_some(), is_ready);
         assert_eq!(plan(&view), []);
     }
+}
+
+#[test]
+fn a_proxy_whose_lut_has_changed_during_the_outage_is_published_and_marked() {
+    let mut library = Library::of(World::at_level(FormatLevel::NEWEST));
+    library.put(rule(1, &[], "h264", true));
+    let (file, proxy) = outage(&library);
+    let set = Command::SetColourTransform(SetColourTransform {
+        of: TransformScope::Project(ProjectId::LIBRARY),
+        colour_transform: Some(ColourTransform::Curve("logc3".to_owned())),
+    });
+    library.apply(set).unwrap();
+
+    sync(&mut library, &Item::File(file), &proxy);
+    library.world.lead_files(at_ms(0));
+
+    assert_eq!(library.proxies(1)[0].rendering, Some(proxy.generation));
+    let changes = library.world.catalog.changes_of(proxy.generation);
+    assert_eq!(changes, [Change::Lut]);
 }
 
 #[test]

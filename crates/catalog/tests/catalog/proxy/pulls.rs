@@ -4,8 +4,9 @@ use catalog::command::{
     AssignJob, ChangeSubclip, Command, CreateSubclip, JobResult, RenameVideo, SetSubclipQuality,
     UnitTotals,
 };
+use catalog::editing::file::Status;
 use catalog::editing::proxy::ProxyCommand;
-use catalog::editing::pull::{KEPT, PullCommand, RequestPull, Status};
+use catalog::editing::pull::{KEPT, PullCommand, RequestPull};
 use catalog::library::trash::TrashCommand;
 use catalog::rejection::Reason;
 use catalog::render::generation::{Generation, Stage};
@@ -172,12 +173,12 @@ fn a_cancelled_file_is_queued_again_and_does_not_fail_its_video() {
     let mut studio = Studio::new();
     studio.request(None).unwrap();
     let first = studio.copy().unwrap();
-    let job = studio.world.catalog.job_of_subclip(first.video, first.id);
+    let job = studio.world.catalog.job_of_file(first.id);
     let job = job.unwrap().id;
 
     studio.apply(Command::CancelJob { job }).unwrap();
-    let status = studio.world.catalog.status_of_pulled_file(&first);
-    assert!(matches!(status, Status::Failed(_)));
+    let status = studio.world.catalog.status_of_file(&first);
+    assert_eq!(status, Status::Failed);
     assert_eq!(
         studio.world.catalog.video(first.video).unwrap().failure,
         None
@@ -185,8 +186,8 @@ fn a_cancelled_file_is_queued_again_and_does_not_fail_its_video() {
 
     studio.request(None).unwrap();
     let second = studio.copy().unwrap();
-    assert_ne!(second.id, first.id);
-    let status = studio.world.catalog.status_of_pulled_file(&second);
+    assert_eq!(second.id, first.id);
+    let status = studio.world.catalog.status_of_file(&second);
     assert_eq!(status, Status::Queued);
 }
 

@@ -1,7 +1,7 @@
 //! Tests the presets for review files, their logos, and the values that proxies show.
 
 use catalog::command::{Command, RenameVideo};
-use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand};
 use catalog::library::annotation::Annotate;
 use catalog::transcript::{Change, TranscriptCommand};
 use catalog::{Rejection, Reply};
@@ -23,6 +23,10 @@ fn apply(world: &mut World, command: Command) -> Result<Reply, Rejection> {
 
 fn change(world: &mut World, command: ProxyCommand) -> Result<Reply, Rejection> {
     apply(world, Command::Proxy(command))
+}
+
+fn is_outdated(world: &World, proxy: &Proxy) -> bool {
+    world.catalog.is_outdated(proxy.rendering.expect("queued"))
 }
 
 fn raise_to_level_3(world: &mut World) {
@@ -104,7 +108,7 @@ fn a_proxy_keeps_its_values_and_is_outdated_when_they_change() {
     }
     let outdated = |world: &World| {
         let proxy = |number| world.catalog.proxy(proxy_id(number)).unwrap();
-        [1, 2].map(|number| world.catalog.is_proxy_outdated(proxy(number)))
+        [1, 2].map(|number| is_outdated(world, proxy(number)))
     };
     assert_eq!(outdated(&world), [false, false]);
     let filename = "sh020.mov".to_owned();
@@ -135,10 +139,8 @@ fn a_proxy_with_subtitles_is_outdated_by_a_new_transcript_or_a_correction() {
     };
     let state = |world: &World, number| {
         let proxy = world.catalog.proxy(proxy_id(number)).unwrap();
-        (
-            proxy.has_subtitles(),
-            world.catalog.is_proxy_outdated(proxy),
-        )
+        let spec = world.catalog.spec_of(proxy.rendering.unwrap()).unwrap();
+        (spec.transcript.is_some(), is_outdated(world, proxy))
     };
     change(&mut world, create(1)).unwrap();
     assert_eq!(state(&world, 1), (false, false));
@@ -189,7 +191,7 @@ fn a_first_frame_number_outdates_the_proxies_that_show_frame_numbers() {
     apply(&mut world, start_at(993).into()).unwrap();
     let proxies = [1, 2].map(|number| world.catalog.proxy(proxy_id(number)).unwrap());
     assert_eq!(proxies[0].values["first frame number"], "1001");
-    let outdated = proxies.map(|proxy| world.catalog.is_proxy_outdated(proxy));
+    let outdated = proxies.map(|proxy| is_outdated(&world, proxy));
     assert_eq!(outdated, [true, false]);
 }
 
@@ -208,10 +210,10 @@ fn a_proxy_is_outdated_only_by_a_field_that_it_shows() {
         preset: "review".to_owned(),
     };
     change(&mut world, ProxyCommand::Create(create)).unwrap();
-    for (name, is_outdated) in [("vendor", false), ("shot", true)] {
+    for (name, expected) in [("vendor", false), ("shot", true)] {
         apply(&mut world, set(name, "other")).unwrap();
         let proxy = world.catalog.proxy(proxy_id(1)).unwrap();
         assert_eq!(proxy.values["shot"], "sh010");
-        assert_eq!(world.catalog.is_proxy_outdated(proxy), is_outdated);
+        assert_eq!(is_outdated(&world, proxy), expected);
     }
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog::command::Command;
-use catalog::editing::proxy::{Proxy, ProxyCommand, Status};
+use catalog::editing::file::Status;
+use catalog::editing::proxy::{Proxy, ProxyCommand};
 use catalog::editing::proxy_rule::{FilterError, PutRule, RuleCommand, RuleSelector};
 use catalog::render::job::{Job, Kind};
 use catalog::{Rejection, Reply};
@@ -19,7 +20,7 @@ fn rule_id(number: u64) -> RuleId {
     RuleId::derived(at_ms(0), number, 60)
 }
 
-pub(super) fn rule(
+pub(crate) fn rule(
     number: u64,
     filter: &[(&str, &str)],
     preset: &str,

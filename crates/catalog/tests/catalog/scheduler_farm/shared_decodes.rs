@@ -53,6 +53,12 @@ impl Studio {
         for due in due {
             studio.apply(Command::Rule(RuleCommand::Apply(due)));
         }
+
+        // The ladder must not start before the pieces that share its decode are queued.
+        let view = studio.view();
+        let has_pieces = view.waiting.values().any(|job| job.work == Work::Piece);
+        assert_eq!(has_pieces, view.splits.is_empty());
+        studio.0.lead_files(at_ms(0));
         studio
     }
 

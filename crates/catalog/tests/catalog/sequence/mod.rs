@@ -307,6 +307,7 @@ impl Shot {
                 self.must(Command::PublishGeneration { generation });
             }
         }
+        self.world.lead_files(at_ms(self.now_ms));
         self.world.log.len() > applied
     }
 

@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::command::{CreateSubclip, JobResult};
-use catalog::editing::proxy::{self, CreateProxy, ProxyCommand};
-use catalog::editing::subclip;
+use catalog::editing::file::Status;
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
@@ -95,8 +95,8 @@ fn files_with_changed_frames_are_rendered_again_once_the_shot_has_settled() {
     let are_ready = |shot: &Shot| {
         let all = &shot.world.catalog;
         (
-            all.status_of_subclip(all.subclip(subclip_id(1)).unwrap()) == subclip::Status::Ready,
-            all.status_of_proxy(all.proxy(proxy_id(1)).unwrap()) == proxy::Status::Ready,
+            all.status_of_subclip(all.subclip(subclip_id(1)).unwrap()) == Status::Ready,
+            all.status_of_proxy(all.proxy(proxy_id(1)).unwrap()) == Status::Ready,
         )
     };
     for (number, expected) in [(1090, (true, false)), (1005, (false, false))] {

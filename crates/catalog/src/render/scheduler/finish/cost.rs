@@ -12,12 +12,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use protocol::cluster::throughput::{Processor, SourceKind};
-use protocol::id::{JobId, NodeId};
+use protocol::file::Spec;
+use protocol::id::{BlobHash, JobId, NodeId};
 use protocol::job::{Progress, Unit};
-use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 
 use crate::Catalog;
+use crate::editing::stringout::timeline::hash;
 use crate::render::job::{Class, Job, Kind, Phase, Work};
 use crate::render::scheduler::estimate;
 use crate::render::scheduler::obstacle::Rules;
@@ -50,8 +51,8 @@ pub(super) struct JobType {
     /// Tells a join, and the audio of a file, from the other jobs of their `work`.
     pub needs_permanent_node: bool,
     pub source: Option<SourceKind>,
-    pub preset: Option<String>,
-    pub subclip_mode: Option<Mode>,
+    /// The hash of a file's [`protocol::file::Output`].
+    pub output: Option<BlobHash>,
 }
 
 /// Microseconds per megapixel for one [`JobType`].
@@ -99,18 +100,14 @@ struct Ratio {
 impl JobType {
     pub(super) fn of(catalog: &Catalog, job: &Job) -> Self {
         let work = job.kind.work();
-        let file = catalog.file_of_job(job);
         let probe = catalog.video(job.video).and_then(|it| it.probe.as_deref());
         let probe = probe.filter(|_| matches!(work, Work::Piece | Work::Proxy | Work::Subclip));
-        let preset = file.and_then(|file| catalog.preset_of_generation(file));
-        let subclip = file.and_then(|file| catalog.subclip_of_generation(file));
 
         Self {
             work,
             needs_permanent_node: catalog.needs_permanent_node(job),
             source: probe.map(|probe| SourceKind::of(&probe.video)),
-            preset: preset.map(|preset| preset.name.clone()),
-            subclip_mode: subclip.map(|subclip| subclip.mode),
+            output: catalog.spec_of_job(job).map(|spec| hash(&spec.output)),
         }
     }
 
@@ -343,17 +340,16 @@ fn may_have_joined(catalog: &Catalog, job: &Job) -> bool {
         return false;
     }
 
-    let file = catalog.generation(generation);
-    let frames = file.and_then(|file| file.pieces.first().copied());
-    let is_long = |(video, frames)| {
-        let preset = catalog.preset_of_generation(generation);
-        !catalog.plan_file(video, frames, preset).is_empty()
+    let is_long = |spec: &Spec| {
+        let video = catalog.media_file(job.video);
+        video.is_some_and(|it| {
+            !catalog
+                .plan_file(it, spec.frames, spec, &|_| false)
+                .is_empty()
+        })
     };
     estimate::workload(catalog, job).is_some()
-        || catalog
-            .media_file(job.video)
-            .zip(frames)
-            .is_some_and(is_long)
+        || catalog.spec_of(generation).as_deref().is_some_and(is_long)
 }
 
 /// Converts a speed to microseconds per megapixel.

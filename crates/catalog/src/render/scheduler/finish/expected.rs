@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::cluster::throughput::{Product, SourceKind};
+use protocol::file::Output;
 use protocol::id::{JobId, ProjectId};
 use protocol::job::{Priority, Unit};
 use protocol::time::Timestamp;
@@ -12,6 +13,7 @@ use super::Subject;
 use super::cost::{JobType, scale};
 use crate::Catalog;
 use crate::editing::proxy_rule::Rule;
+use crate::editing::stringout::timeline::hash;
 use crate::library::video::{Status, Video};
 use crate::render::generation::Generation;
 use crate::render::job::{Class, Job, Kind, Work};
@@ -189,8 +191,9 @@ impl<'a> Predictor<'a> {
             work,
             needs_permanent_node: false,
             source: source.cloned(),
-            preset: rule.map(|rule| rule.preset.clone()),
-            subclip_mode: None,
+            output: rule
+                .and_then(|rule| self.catalog.preset(&rule.preset))
+                .map(|preset| hash(&Output::of_preset(&preset))),
         };
         Expected {
             subject,

@@ -53,6 +53,8 @@ pub(super) enum Broken {
     MergedWithoutPermission,
     MergedUploadLost,
     ItemTakenByDuplicate,
+    // The leader notices every change that outdates a file.
+    FileMissedByLeader,
     // A request takes effect completely and once, or not at all.
     RefusalChangedSomething,
     TransactionDiffersFromParts,
@@ -123,6 +125,7 @@ impl Step<'_> {
         } else if self.before != self.after {
             self.check_links(&mut rules);
             self.check_reach(&mut rules);
+            rules.push((self.finds_outdated_files(), Broken::FileMissedByLeader));
             // The other rules are checked for each part of a transaction.
             if !matches!(self.command, Some(Command::Transaction(_))) {
                 self.check_guest(&mut rules);
@@ -136,6 +139,21 @@ impl Step<'_> {
         }
         let broken = rules.into_iter().filter(|(holds, _)| !holds);
         broken.map(|(_, rule)| rule).collect()
+    }
+
+    /// Whether the leader counts every finished file that this step has outdated, although it checks
+    /// only some videos.
+    fn finds_outdated_files(&self) -> bool {
+        let proxies = self.after.proxies().map(|it| it.rendered);
+        let files = proxies.chain(self.after.subclips().map(|it| it.rendered));
+        let outdated = files.flatten().filter(|file| {
+            self.before.generation(*file).is_some()
+                && self.after.is_outdated(*file)
+                && !self.before.is_outdated(*file)
+        });
+
+        let count = outdated.count() as u64;
+        count == 0 || self.before.impact_of(self.after).outdated >= count
     }
 
     /// The client that is responsible for this step, even if a node relays it.

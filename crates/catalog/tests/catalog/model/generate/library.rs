@@ -305,7 +305,9 @@ impl Generator<'_> {
             ProxyCommand::Create(it) => {
                 (it.proxy, it.video) = (proxy_id(self.rng.fresh()), self.video()?);
             }
-            ProxyCommand::Delete { proxy } => *proxy = self.rng.pick(self.catalog.proxies())?.id,
+            ProxyCommand::Delete { proxy } | ProxyCommand::Render { proxy } => {
+                *proxy = self.rng.pick(self.catalog.proxies())?.id;
+            }
             ProxyCommand::SaveLut { lut } => *lut.table.first_mut()? = self.rng.pick(0..4)?,
             ProxyCommand::DeleteLut { lut } | ProxyCommand::RenameLut { lut, .. } => {
                 *lut = *self.rng.pick(self.catalog.luts())?.0;

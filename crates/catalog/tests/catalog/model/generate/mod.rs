@@ -18,6 +18,7 @@ use catalog::access::caller::{Actor, Principal};
 use catalog::command::{AssignJob, ChangeSubclip, CreateSubclip};
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::colour_transform::{ColourTransform, TransformScope};
+use catalog::editing::file::FileCommand;
 use catalog::editing::pull::PullCommand;
 use catalog::expectation::Subject;
 use catalog::library::video::Video;
@@ -149,6 +150,18 @@ impl<'a> Generator<'a> {
             }
             Command::Pull(PullCommand::Expire(ids)) => {
                 *ids = self.catalog.generations().map(|it| it.id).collect();
+            }
+            Command::File(FileCommand::Split(it)) => {
+                it.file = self.rng.pick(self.catalog.proxies())?.rendering?;
+                let end = self.catalog.spec_of(it.file)?.frames.end;
+                it.pieces = vec![
+                    FrameRange { start: 0, end: 1 },
+                    FrameRange { start: 1, end },
+                ];
+            }
+            Command::File(FileCommand::Replace(ids)) => {
+                let files = self.catalog.generations().map(|it| it.id);
+                *ids = files.filter(|id| self.catalog.is_outdated(*id)).collect();
             }
             Command::Add(additions) => {
                 let comment = self.new_comment()?;
