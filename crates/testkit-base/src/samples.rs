@@ -3,13 +3,15 @@
 use std::fs;
 use std::path::Path;
 
+use protocol::file::{LutSource, Output, Spec};
 use protocol::id::{BlobHash, CardId};
 use protocol::media::manifest::{Object, Segment, Still, Track, TrackKind};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
+use protocol::preset::{Lut, Preset};
 use protocol::subclip::Mode;
 use protocol::upload::card::CardLocation;
-use protocol::worker::{Encoder, LadderTask, Request, SubclipOutput, SubclipTask, Task, Urgency};
+use protocol::worker::{FileTask, LadderTask, Request, Task, Urgency};
 
 pub const fn resolution(width: u32, height: u32) -> Resolution {
     Resolution { width, height }
@@ -112,19 +114,34 @@ pub fn ladder_task(
     }
 }
 
-/// A task with two threads for a source of 1 MiB. It uses x264 if `mode` needs an encoder.
-pub fn subclip_task(probe: Probe, frames: FrameRange, mode: Mode) -> SubclipTask {
-    SubclipTask {
-        probe,
-        recording: None,
-        size_bytes: 1 << 20,
+/// A task with two threads for a source of 1 MiB. A copy keeps the source's metadata.
+pub fn file_task(probe: Probe, frames: FrameRange, output: Output) -> FileTask {
+    let spec = Spec {
         frames,
-        mode,
-        output: SubclipOutput::ByMode,
-        encoder: (mode != Mode::Instant).then_some(Encoder::X264),
+        keeps_metadata: matches!(output, Output::Copy(_)),
+        output,
+        ..Spec::default()
+    };
+    FileTask {
         threads: 2,
-        keeps_metadata: mode != Mode::Encode,
+        ..FileTask::new(spec, probe, 1 << 20)
     }
+}
+
+pub fn subclip_task(probe: Probe, frames: FrameRange, mode: Mode) -> FileTask {
+    file_task(probe, frames, Output::of_mode(mode))
+}
+
+/// A task for a proxy. A preset that burns in the file name gets `A001C003.mov`.
+pub fn proxy_task(probe: Probe, preset: &Preset, lut: Option<&Lut>) -> FileTask {
+    let (start, end) = (0, probe.video.frames);
+    let mut task = file_task(probe, FrameRange { start, end }, Output::of_preset(preset));
+
+    task.spec.is_proxy = true;
+    task.spec.name = preset.burn_in.name.then(|| "A001C003.mov".to_owned());
+    task.spec.lut = lut.map(|lut| LutSource::Uploaded(lut.hash()));
+    task.lut = lut.cloned();
+    task
 }
 
 /// A request to run `task` on one file, without a GPU.

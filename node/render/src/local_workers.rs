@@ -3,7 +3,6 @@
 //! Dropping a future of this module kills its worker.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{fs, io};
 
 use catalog::render::budget::{Budget, Footprint, Share};
@@ -19,12 +18,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::allocator::{Allocator, Grant};
 use crate::outbox;
-use crate::process::{self, End, Launcher, Mode, RunLimits};
+use crate::process::{self, End, Mode, Supervisor, disk_failure};
 use crate::runner::Running;
 use crate::task::Resources;
-
-/// Interval for checking the free disk space while a worker writes.
-const DISK_CHECK: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) struct LocalWorkers {
@@ -33,10 +29,8 @@ pub(crate) struct LocalWorkers {
     allocator: Allocator,
     /// The memory for jobs, in MiB. The scheduler divides it among assigned jobs.
     memory_mib: Semaphore,
-    launcher: Launcher,
+    supervisor: Supervisor,
     pub(crate) slots: usize,
-    disk_reserve_bytes: u64,
-    stall: Duration,
     /// Attempts that the catalogue has assigned to this node.
     running: watch::Receiver<Running>,
     rest: watch::Receiver<Option<PauseReason>>,
@@ -87,10 +81,8 @@ impl LocalWorkers {
             folder: folder.canonicalize().map_err(failed)?,
             allocator: options.allocator.clone(),
             memory_mib: Semaphore::new(mib(machine.memory_for_jobs_bytes()) as usize),
-            launcher: Launcher::new(options.process.clone())?,
+            supervisor: Supervisor::new(options, folder)?,
             slots: usize::from(options.slots.max(1)),
-            disk_reserve_bytes: options.disk_reserve_bytes,
-            stall: options.stall,
             running,
             rest: options.rest.clone(),
             hold: options.status.hold.subscribe(),
@@ -165,8 +157,7 @@ impl LocalWorkers {
         task: Task,
         budget: Budget,
     ) -> Result<Output, Failure> {
-        self.check_space(budget.disk_bytes)?;
-        let limits = RunLimits::of(&task, budget, self.stall);
+        self.supervisor.check_space(budget.disk_bytes)?;
         let text = |path: &Path| process::path_text(path).map_err(|error| disk_failure(&error));
         let request = Request {
             input: text(input.path)?,
@@ -179,41 +170,13 @@ impl LocalWorkers {
         let stop = CancellationToken::new();
         let mode = Mode::Alone(input.parts.map(process::Supplier::Parts));
         let run = self
-            .launcher
-            .run_in(&request, mode, limits, |_| {}, |_| {}, &stop);
-        let end = tokio::select! {
-            end = Box::pin(run) => end,
-            failure = self.disk_fills_up() => return Err(failure),
-        };
-        match end {
+            .supervisor
+            .run(&request, mode, budget, |_| {}, |_| {}, &stop);
+        match run.await {
             End::Done(output) => Ok(output),
             End::Failed(failure) => Err(failure),
             End::Stopped => Err(original_missing()),
         }
-    }
-
-    async fn disk_fills_up(&self) -> Failure {
-        loop {
-            tokio::time::sleep(DISK_CHECK).await;
-            if let Err(failure) = self.check_space(0) {
-                return failure;
-            }
-        }
-    }
-
-    fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
-        let stat = rustix::fs::statvfs(&self.folder).map_err(|error| disk_failure(&error))?;
-        let free_bytes = stat.f_bavail.saturating_mul(stat.f_frsize);
-        if free_bytes >= self.disk_reserve_bytes.saturating_add(needed_bytes) {
-            return Ok(());
-        }
-        let message = "The node does not have enough disk space to render.";
-        Err(Failure::new(
-            FailureClass::Resource,
-            FailureCode::DiskFull,
-            message,
-            "",
-        ))
     }
 }
 
@@ -224,16 +187,6 @@ fn mib(bytes: u64) -> u32 {
 pub(crate) fn create_empty(folder: &Path) -> io::Result<()> {
     outbox::remove(folder)?;
     fs::create_dir_all(folder)
-}
-
-pub(crate) fn disk_failure(error: &dyn std::error::Error) -> Failure {
-    let message = "A disk error occurred on the node. See the node's log for details.";
-    Failure::new(
-        FailureClass::Resource,
-        FailureCode::DiskFailed,
-        message,
-        error.to_string(),
-    )
 }
 
 pub(crate) fn original_missing() -> Failure {

@@ -24,7 +24,7 @@ const EPOCH_FILE: &str = ".epoch";
 /// The scratch and outbox folders. Both are in the data folder, and so on the same file system.
 #[derive(Debug, Clone)]
 pub struct Outbox {
-    scratch: PathBuf,
+    pub(crate) scratch: PathBuf,
     finished: PathBuf,
     /// Held while a delivery decides whether to replace a folder, and moves its own.
     moving: Arc<Mutex<()>>,

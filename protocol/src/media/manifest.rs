@@ -129,7 +129,7 @@ pub struct Proxy {
 /// The encoded video of a piece of a file, or the file's audio. Only the join reads it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FilePiece {
-    /// The one of the task's [`crate::worker::pieces::Fingerprints`] that applies to it.
+    /// The hash of the file's specification. A join uses only the pieces that have its own.
     pub fingerprint: BlobHash,
     /// Describes the samples, as JSON.
     pub index: Object,

@@ -12,7 +12,7 @@
 //!
 //! [`FailureClass::Crashed`]: crate::failure::FailureClass::Crashed
 
-pub mod pieces;
+mod file;
 
 use std::io::{self, Read, Write};
 use std::ops::Range;
@@ -20,6 +20,7 @@ use std::ops::Range;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+pub use self::file::{FileTask, Step};
 use crate::Record;
 use crate::blob::Pages;
 use crate::codec;
@@ -30,18 +31,16 @@ use crate::job::Progress;
 use crate::media::audio_roles::AudioSource;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
-use crate::preset::{Lut, Preset};
+use crate::preset::Lut;
 use crate::sequence::FrameNumber;
 use crate::stringout::{Conform, Format, Piece};
-use crate::subclip::Mode;
-use crate::transcript::Cue;
 use crate::transcript::speech::PIECE_MARGIN_MS;
 
 /// Maximum size of a record on a blocking pipe. It fits a task with the largest LUT and subtitles.
 const PIPE_MAX: usize = 4 << 20;
 
 /// One job attempt, with everything that the worker needs to know.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {
     /// Absolute path of the original, to which the worker has read-only access. For an image
     /// sequence, it is the frame list.
@@ -96,48 +95,49 @@ pub enum FrameReply {
     Unreadable { reason: String },
 }
 
-/// The work to do. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
-#[repr(u8)]
+/// The work to do.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Task {
     /// Analyses the file, and refuses it if it must not be decoded.
-    Probe = 0,
+    Probe,
     /// Encodes a range of frames to all renditions in one pass.
-    Ladder(LadderTask) = 1,
+    Ladder(LadderTask),
     /// Encodes the audio.
-    Audio(AudioTask) = 2,
+    Audio(AudioTask),
     /// Extracts poster images.
-    Stills(StillsTask) = 3,
+    Stills(StillsTask),
     /// Tests the software encoders and, with `gpus`, every stage of every GPU. `input` and `output`
     /// are not used.
-    Hardware { gpus: bool } = 4,
-    /// Renders a subclip to a file.
-    #[serde(rename = "Clip")]
-    Subclip(SubclipTask) = 5,
-    /// Renders an edit proxy.
-    Proxy(Box<ProxyTask>) = 6,
+    Hardware { gpus: bool },
+    /// Renders a file, or a piece of one.
+    File(Box<FileTask>),
     /// Extracts the text subtitles.
-    Subtitles(SubtitlesTask) = 7,
+    Subtitles(SubtitlesTask),
     /// Computes a perceptual signature of every frame. `input` is part of a rendition (an init
     /// segment followed by media segments); `output` is not used.
-    Signatures = 8,
+    Signatures,
     /// Decodes audio to 16-bit mono PCM at [`PCM_SAMPLE_RATE`] Hz, and writes it to [`PCM_FILE`].
     /// `input` contains segments of an audio rendition.
-    #[serde(rename = "Sound")]
-    DecodedAudio = 9,
+    DecodedAudio,
     /// Generates sample sources in `output`, renders each on this GPU and in software, and compares
     /// the results. `input` is not used.
-    GpuReport(Box<Gpu>) = 10,
+    GpuReport(Box<Gpu>),
     /// Renders one piece of a string-out. For a gap, `input` is not used.
-    StringoutPiece(Box<StringoutPieceTask>) = 11,
+    StringoutPiece(Box<StringoutPieceTask>),
     /// Encodes the audio of a whole string-out. `input` is its PCM.
-    StringoutAudio(StringoutAudioTask) = 12,
+    StringoutAudio(StringoutAudioTask),
     /// Decodes the audio of a piece, and extracts its speech for [`Task::Engine`].
-    Speech(Box<SpeechTask>) = 13,
+    Speech(Box<SpeechTask>),
     /// Replaces the worker with the speech engine, inside the sandbox. `input` is the WAV file.
-    Engine(Box<EngineTask>) = 14,
+    Engine(Box<EngineTask>),
     /// Decodes one frame of an image sequence to [`InspectTask::FILE`].
-    Inspect(Box<InspectTask>) = 15,
+    Inspect(Box<InspectTask>),
+}
+
+impl From<FileTask> for Task {
+    fn from(task: FileTask) -> Self {
+        Self::File(Box::new(task))
+    }
 }
 
 impl Task {
@@ -147,8 +147,7 @@ impl Task {
             Self::Ladder(task) => Some(&task.probe),
             Self::Audio(task) => Some(&task.probe),
             Self::Stills(task) => Some(&task.probe),
-            Self::Subclip(task) => Some(&task.probe),
-            Self::Proxy(task) => Some(&task.probe),
+            Self::File(task) => Some(&task.probe),
             Self::Subtitles(task) => Some(&task.probe),
             Self::StringoutPiece(task) => task.probe.as_ref(),
             Self::Speech(task) => Some(&task.probe),
@@ -157,11 +156,17 @@ impl Task {
         }
     }
 
+    pub const fn as_file(&self) -> Option<&FileTask> {
+        match self {
+            Self::File(task) => Some(task),
+            _ => None,
+        }
+    }
+
     /// The synced audio recording that the task reads in addition to the input.
     pub fn recording(&self) -> Option<&Recording> {
         match self {
-            Self::Subclip(task) => task.recording.as_deref(),
-            Self::Proxy(task) => task.recording.as_deref(),
+            Self::File(task) => task.recording.as_deref(),
             Self::StringoutPiece(task) => task.recording.as_deref(),
             _ => None,
         }
@@ -169,8 +174,7 @@ impl Task {
 
     pub fn recording_mut(&mut self) -> Option<&mut Recording> {
         match self {
-            Self::Subclip(task) => task.recording.as_deref_mut(),
-            Self::Proxy(task) => task.recording.as_deref_mut(),
+            Self::File(task) => task.recording.as_deref_mut(),
             Self::StringoutPiece(task) => task.recording.as_deref_mut(),
             _ => None,
         }
@@ -286,7 +290,7 @@ impl Urgency {
 }
 
 /// Encodes a range of frames to all renditions.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct LadderTask {
     pub probe: Probe,
     /// Source frames to encode. Segment boundaries are counted from frame 0 of the source.
@@ -308,22 +312,21 @@ pub struct LadderTask {
     pub segment_frames: u32,
     /// Number of threads for all encoders together.
     pub threads: u16,
-    /// Thumbnails for the scrubbing sprite sheet; `None` for a subclip.
+    /// Thumbnails for the scrubbing sprite sheet; `None` for segments on demand.
     pub cells: Option<Cells>,
     /// Whether samples are located by the index of the file instead of a demuxer. This guarantees
     /// that a range of a file and a copy of that range have the same frames.
     pub by_index: bool,
     pub urgency: Urgency,
     /// The same frames of a proxy, to encode from the same decode. It is ignored on a GPU.
-    #[since(6)]
-    pub proxy: Option<Box<ProxyTask>>,
+    pub proxy: Option<Box<FileTask>>,
 }
 
 impl LadderTask {
     /// The subfolder with the output of `proxy`. It is missing if the proxy couldn't be encoded.
     pub const PROXY_FOLDER: &'static str = "shared-proxy";
 
-    /// Whether it renders a piece of a video, as opposed to a subclip or segments on demand.
+    /// Whether it renders a piece of a video, as opposed to segments on demand.
     pub const fn is_piece(&self) -> bool {
         self.cells.is_some()
     }
@@ -450,7 +453,7 @@ impl InspectTask {
     pub const FILE: &'static str = "frame.png";
 }
 
-/// A video's synced audio recording, to be included in a subclip or edit proxy.
+/// A video's synced audio recording, to be included in a file or a string-out.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Recording {
     /// Absolute path of the recording, to which the worker has read-only access.
@@ -460,98 +463,6 @@ pub struct Recording {
     pub probe: Probe,
     /// Where the recording starts on the video's timeline. Negative if it started before the video.
     pub start_ns: i64,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
-pub struct SubclipTask {
-    pub probe: Probe,
-    /// Synced audio, whose tracks are added after the video's own.
-    pub recording: Option<Box<Recording>>,
-    /// Size of the original.
-    pub size_bytes: u64,
-    /// Source frames of the subclip.
-    pub frames: FrameRange,
-    /// Ignored unless `output` is [`SubclipOutput::ByMode`].
-    pub mode: Mode,
-    pub output: SubclipOutput,
-    /// Encoder for the frames that are not copied; `None` if the mode copies all of them.
-    pub encoder: Option<Encoder>,
-    /// Number of threads for the encoder.
-    pub threads: u16,
-    /// Whether a copy keeps the source's metadata and data tracks, which can include a location.
-    #[serde(default)]
-    #[since(7)]
-    pub keeps_metadata: bool,
-}
-
-/// The kind of file that a [`SubclipTask`] writes.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
-pub enum SubclipOutput {
-    /// The task's [`Mode`] decides.
-    #[default]
-    ByMode,
-    /// Exactly the task's frames, at [`crate::subclip::Quality::Original`].
-    Original,
-    /// A copy of at least the task's frames, in whole GOPs and without hidden frames. The manifest
-    /// has the frames that it contains, and can have a [`crate::media::pull::Layout`].
-    Pull,
-    /// Exactly the task's frames, encoded as in this proxy. Its own `recording` is not used.
-    Preset(Box<ProxyTask>),
-    /// Only the video of the task's frames, as a piece of a longer subclip in [`Mode::Encode`].
-    Piece,
-    /// The file of [`Mode::Encode`], with the video of the pieces in [`pieces::FOLDER`].
-    Joined,
-}
-
-/// The part of a file that a [`ProxyTask`] renders.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
-pub enum FileStep {
-    #[default]
-    Whole,
-    /// The video of these frames, as a piece of the file.
-    Video(FrameRange),
-    /// The audio of the file, which has these frames.
-    Audio(FrameRange),
-    /// The file, from the pieces in [`pieces::FOLDER`].
-    Join,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
-pub struct ProxyTask {
-    pub probe: Probe,
-    pub preset: Preset,
-    /// The LUT that the preset refers to.
-    pub lut: Option<Lut>,
-    /// Applied before `lut`, and only together with one.
-    pub grade: Option<Cdl>,
-    /// The values of the preset's placeholders, except those that come from the probe result.
-    pub values: crate::preset::template::Values,
-    /// The PNG file of the preset's logo.
-    pub logo: Option<Vec<u8>>,
-    /// The subtitles to burn in, without the times of their words.
-    pub subtitles: Vec<Cue>,
-    /// Synced audio, whose tracks are added after the video's own. In a review file it replaces them.
-    pub recording: Option<Box<Recording>>,
-    /// Frame size of the proxy as stored.
-    pub size: Resolution,
-    /// Number of threads for the decoder and the encoders together.
-    pub threads: u16,
-    /// Whether a frame that is shown several times is encoded each time. Otherwise the file repeats
-    /// it, which needs the times of all frames from the start of the video.
-    pub encodes_repeats: bool,
-    pub step: FileStep,
-}
-
-impl ProxyTask {
-    /// The number of frames that are encoded for the whole video, including the slate.
-    pub fn encoded_frames(&self) -> u64 {
-        let frames = if self.encodes_repeats {
-            self.probe.video.frames
-        } else {
-            self.probe.source_frames()
-        };
-        frames + self.preset.slate_frames()
-    }
 }
 
 /// One piece of a video's speech recognition.

@@ -4,6 +4,7 @@
 //! manifest and the manifest is exactly what the task asked for: as many frames as the source, in
 //! every rendition, with the source's timestamps and the same cuts.
 
+mod file;
 pub mod jpeg;
 mod seams;
 mod sheets;
@@ -23,12 +24,12 @@ use std::path::{Path, PathBuf};
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
-use protocol::media::isobmff::{Header, fragment};
+use protocol::media::Resolution;
+use protocol::media::isobmff::fragment;
 use protocol::media::manifest::{Manifest, Object, Still};
 use protocol::media::probe::Probe;
 use protocol::media::probe_check;
-use protocol::media::{FrameRange, Resolution};
-use protocol::worker::{FileStep, ProxyTask, StillsTask, SubclipOutput, SubclipTask, Task};
+use protocol::worker::{StillsTask, Task};
 
 use crate::hls;
 pub use seams::seams;
@@ -145,7 +146,6 @@ pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
         check_bytes(folder, object)?;
     }
     match task {
-        _ if task.is_file_piece() => file_piece(&manifest, task)?,
         Task::Ladder(task) => {
             tracks::ladder(folder, &mut manifest, task)?;
             sheets::check(folder, &manifest, task)?;
@@ -157,8 +157,7 @@ pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
         }
         Task::Stills(task) => stills(folder, &manifest, task)?,
         Task::Subtitles(task) => subtitles::check(folder, &manifest, task)?,
-        Task::Subclip(task) => subclip(folder, &manifest, task)?,
-        Task::Proxy(task) => proxy(folder, &manifest, task)?,
+        Task::File(task) => file::check(folder, &manifest, task)?,
         Task::StringoutPiece(task) => {
             stringout::piece(folder, &mut manifest, task)?;
             write_manifest(folder, &manifest)?;
@@ -327,154 +326,6 @@ fn raw_probe(folder: &Path, manifest: &Manifest) -> Result<(), Error> {
     serde_json::from_slice::<serde::de::IgnoredAny>(&bytes)
         .map(drop)
         .map_err(Error::Manifest)
-}
-
-/// Verifies a piece of a file. The worker has compared its frames with the source, and the join checks
-/// its index.
-fn file_piece(manifest: &Manifest, task: &Task) -> Result<(), Error> {
-    let frames = match task {
-        Task::Subclip(task) => Some(task.frames),
-        Task::Proxy(task) => match task.step {
-            FileStep::Video(frames) => Some(frames),
-            _ => None,
-        },
-        _ => None,
-    };
-    let text = |frames: Option<FrameRange>| {
-        frames.map_or_else(
-            || "none".to_owned(),
-            |it| format!("{} to {}", it.start, it.end),
-        )
-    };
-    Error::unless_equal("the range of frames", &text(frames), &text(manifest.frames))?;
-
-    let pieces = usize::from(manifest.piece.is_some());
-    Error::unless_equal("the number of pieces", &1, &pieces)
-}
-
-/// Verifies a subclip file. Only its box structure is checked here, because the worker has already
-/// verified the file through its index.
-fn subclip(folder: &Path, manifest: &Manifest, task: &SubclipTask) -> Result<(), Error> {
-    Error::unless_equal("the number of tracks", &0, &manifest.tracks.len())?;
-    Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
-    let is_pull = task.output == SubclipOutput::Pull;
-    let frames = manifest.frames.unwrap_or_default();
-    if is_pull {
-        pulled_frames(frames, task)?;
-    } else {
-        Error::unless_equal("the number of frames", &task.frames.len(), &frames.len())?;
-    }
-    let found = manifest.subclip.as_ref();
-    let found = found.ok_or_else(|| Error::mismatch("the number of files", 1, 0))?;
-
-    match &manifest.layout {
-        Some(layout) if is_pull && layout.fits(found.size_bytes, task.size_bytes) => Ok(()),
-        Some(_) => Err(Error::mismatch("the layout", "valid", "invalid")),
-        None if task.probe.is_audio() => wave(folder, found),
-        None => outline(folder, found),
-    }
-}
-
-/// Checks that a pulled file has every requested frame that the original has. Held frames aren't in
-/// the original.
-fn pulled_frames(found: FrameRange, task: &SubclipTask) -> Result<(), Error> {
-    let video = &task.probe.video;
-    let end = task
-        .frames
-        .end
-        .min(video.frames.saturating_sub(video.held_frames));
-    if found.start <= task.frames.start && found.end >= end && found.is_within(video.frames) {
-        return Ok(());
-    }
-
-    let text = |frames: FrameRange| format!("{} to {}", frames.start, frames.end);
-    let expected = format!("at least {}", text(task.frames));
-    Err(Error::mismatch(
-        "the range of frames",
-        expected,
-        text(found),
-    ))
-}
-
-/// Checks that the file is a WAV file.
-fn wave(folder: &Path, found: &Object) -> Result<(), Error> {
-    /// RIFF header: chunk id, size and form type.
-    const HEAD: usize = 12;
-    let path = folder.join(&found.name);
-    let file = File::open(&path).map_err(|source| io_error(&path, source))?;
-    let head = read_at(&file, &path, 0, HEAD)?;
-    let is_wave = matches!(&head[..4], b"RIFF" | b"RF64") && head.ends_with(b"WAVE");
-    let kind = if is_wave { "WAVE" } else { "unknown" };
-    Error::unless_equal("the file type", &"WAVE", &kind)
-}
-
-/// Verifies an edit proxy. The worker has already decoded the whole file, so this only checks that
-/// its report is plausible and the file is complete.
-fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Error> {
-    Error::unless_equal("the number of tracks", &0, &manifest.tracks.len())?;
-    Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
-    let frames = manifest.frames.map_or(0, FrameRange::len);
-    Error::unless_equal("the number of frames", &task.probe.video.frames, &frames)?;
-    let expected = task.probe.source_frames();
-    let found = manifest.proxy.as_ref();
-    let found = found.ok_or_else(|| Error::mismatch("the number of files", 1, 0))?;
-    facts(&found.facts)?;
-    let encoded = task.encoded_frames();
-    Error::unless_equal("the number of decoded frames", &encoded, &found.decoded)?;
-    Error::unless_equal("the number of matching frames", &encoded, &found.alike)?;
-    let shown = match &found.frame_map {
-        Some(map) => {
-            let within = |source_frame: &&u32| u64::from(**source_frame) >= expected;
-            if let Some(source_frame) = map.iter().find(within) {
-                let what = "a frame of the frame map";
-                return Err(Error::mismatch(
-                    what,
-                    format!("below {expected}"),
-                    source_frame,
-                ));
-            }
-            map.len() as u64
-        }
-        None => expected,
-    };
-    Error::unless_equal(
-        "the number of displayed frames",
-        &(shown + task.preset.slate_frames()),
-        &found.facts.video.frames,
-    )?;
-    if task.preset.slate_frames() > 0 {
-        let expected = task.preset.start_timecode(&task.probe);
-        let start = protocol::subclip::Clock::of(&found.facts).map(|clock| clock.start());
-        let [expected, start] =
-            [expected, start].map(|it| it.map(|it| it.to_string()).unwrap_or_default());
-        Error::unless_equal("the timecode of the slate", &expected, &start)?;
-    }
-    Error::unless_equal("the frame size", &task.size, &found.facts.video.coded)?;
-    outline(folder, &found.object)
-}
-
-/// Checks that the file consists of exactly the boxes `ftyp`, `moov` and `mdat`. A copy can also
-/// have the camera's XML in a `meta` box.
-fn outline(folder: &Path, found: &Object) -> Result<(), Error> {
-    let path = folder.join(&found.name);
-    let failed = |source| io_error(&path, source);
-    let mut file = File::open(&path).map_err(failed)?;
-    let mut kinds = Vec::new();
-    let mut at = 0;
-    // A valid file has at most four boxes; the limit only bounds the loop.
-    while at < found.size_bytes && kinds.len() < 8 {
-        let Some(header) = Header::read(&mut file, at, found.size_bytes).map_err(failed)? else {
-            break;
-        };
-        kinds.push(String::from_utf8_lossy(&header.kind).into_owned());
-        at = at.saturating_add(header.size_bytes);
-    }
-    Error::unless_equal(
-        "the list of boxes",
-        &"ftyp moov mdat".to_owned(),
-        &kinds.join(" ").replacen("moov meta", "moov", 1),
-    )?;
-    Error::unless_equal("the end of the last box", &found.size_bytes, &at)
 }
 
 fn check_still(folder: &Path, still: &Still, source: Resolution) -> Result<(), Error> {

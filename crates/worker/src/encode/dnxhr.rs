@@ -1,61 +1,59 @@
-//! Links the encoders of an edit proxy, also at frame sizes that GStreamer does not list.
-
-use std::sync::atomic::{AtomicU64, Ordering};
+//! Encodes `DNxHR` with libav, also at frame sizes that GStreamer does not list.
 
 use gst::prelude::*;
 use protocol::failure::Failure;
+use protocol::media::probe::Colour;
+use protocol::preset::EditCodec;
 
 use super::alignment::aligned;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{
+    Pipeline, chain, element, internal, pad_of, raw_video, retag, unlinked,
+};
 
-/// Links encoder `lane` to its input, and passes only every `lanes`th frame to it.
-pub(super) fn link(running: &Running, lane: u16, lanes: u16) -> Result<(), Failure> {
-    let index = usize::from(lane);
-    let input = running.element(&Pipeline::encoder_input(index))?;
-    let encoder = running.element(&Pipeline::encoder(index))?;
-    let pad = |element: &gst::Element, name: &str| {
-        let pad = element.static_pad(name);
-        pad.ok_or_else(|| internal(&format!("an element has no pad {name}")))
-    };
-    let (from, to) = (pad(&input, "src")?, pad(&encoder, "sink")?);
-    let is_dnxhd = encoder
-        .factory()
-        .is_some_and(|factory| factory.name() == "avenc_dnxhd");
-    if is_dnxhd {
-        accept_any_size(&to, "video/x-raw,format={Y42B,I422_10LE}");
-        accept_any_size(&pad(&encoder, "src")?, "video/x-dnxhd");
-        align_frames(&to, running);
-    }
-    let checks = if is_dnxhd {
-        gst::PadLinkCheck::empty()
-    } else {
-        gst::PadLinkCheck::DEFAULT
-    };
-    from.link_full(&to, checks)
-        .map_err(|error| internal(&format!("the encoder does not accept the frames: {error}")))?;
-    if lanes == 1 {
-        return Ok(());
-    }
+/// The ITU-T H.273 code point of the BT.2020 matrix.
+const BT2020: u16 = 9;
 
-    // Behind the queue, the other lanes' frames would fill it while this encoder is busy, and stop
-    // all of them.
-    let queue = pad(&running.element(&Pipeline::lane(index))?, "sink")?;
-    let count = AtomicU64::new(0);
-    queue.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
-        let number = count.fetch_add(1, Ordering::Relaxed);
-        if number % u64::from(lanes) == u64::from(lane) {
-            gst::PadProbeReturn::Ok
-        } else {
-            // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
-            // twice (see `frame_range::install`).
-            gst::PadProbeReturn::Handled
-        }
+/// The encoder of `lane`.
+pub(super) fn describe(codec: EditCodec, lane: u16) -> Pipeline {
+    // These profiles have no interlaced mode, so both fields are coded as one frame.
+    let name = format!("dnxhr{lane}");
+    let input = retag(raw_video().with("interlace-mode", "progressive")).named(&name);
+
+    let encoder = element("avenc_dnxhd").set("profile", codec.as_str());
+    let encoder = encoder.on_build(move |encoder| {
+        let sink = pad_of(encoder, "sink")?;
+        accept_any_size(&sink, "video/x-raw,format={Y42B,I422_10LE}");
+        accept_any_size(&pad_of(encoder, "src")?, "video/x-dnxhd");
+        align_frames(&sink);
+
+        let pipeline = encoder.parent().and_downcast::<gst::Bin>();
+        let input = pipeline.and_then(|pipeline| pipeline.by_name(&name));
+        let input = input.ok_or_else(|| internal("the encoder has no input"))?;
+        let linked = pad_of(&input, "src")?.link_full(&sink, gst::PadLinkCheck::empty());
+        linked
+            .map(drop)
+            .map_err(|error| internal(&error.to_string()))
     });
-    Ok(())
+    chain![input, unlinked(), encoder]
 }
 
-fn align_frames(pad: &gst::Pad, running: &Running) {
-    let failure_slot = running.failure_slot();
+/// A copy of `frame` whose header states the matrix of a master, because decoders prefer it to the
+/// container's.
+pub(super) fn with_colour(
+    frame: &[u8],
+    codec: EditCodec,
+    colour: Colour,
+) -> Result<Vec<u8>, Failure> {
+    let mut frame = frame.to_vec();
+    let flags = frame.get_mut(44);
+    let flags = flags.ok_or_else(|| internal("an encoded frame has no header"))?;
+
+    // The colour volume in SMPTE ST 2019-1: 0 is BT.709, and 1 is BT.2020.
+    *flags |= u8::from(codec.is_master() && colour.matrix == BT2020) << 1;
+    Ok(frame)
+}
+
+fn align_frames(pad: &gst::Pad) {
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, probe| {
         let caps = pad.current_caps();
         let info = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
@@ -63,8 +61,8 @@ fn align_frames(pad: &gst::Pad, running: &Running) {
             return gst::PadProbeReturn::Ok;
         };
 
+        // A frame that can't be aligned is left out, and verification then fails the job.
         let Some(frame) = aligned(buffer, &info) else {
-            let _ = failure_slot.set(internal("a frame cannot be aligned"));
             return gst::PadProbeReturn::Handled;
         };
         *buffer = frame;

@@ -9,94 +9,62 @@ use container::mp4::movie::Track;
 use container::mp4::samples::Sample;
 use protocol::failure::Failure;
 
-use super::verify::mismatch;
+use super::file::mismatch;
+use super::frame_check;
 use crate::base::pipeline::internal;
 use crate::decode::fingerprint::Fingerprint;
-use crate::verify::frame_check;
 
 /// Number of copied frames to check: the keyframe and the frames displayed right after it.
 const FRAMES_AFTER: usize = 5;
 /// Largest coded frame that is read.
-const FRAME_MAX_BYTES: u32 = 64 << 20;
+pub(crate) const FRAME_MAX_BYTES: u32 = 64 << 20;
 
 /// Fingerprints of the frames that the file must contain around its seam.
 #[derive(Debug)]
-pub(super) struct SeamCheck {
+pub(crate) struct SeamCheck {
     /// Every encoded frame, in presentation order.
     head: Vec<Fingerprint>,
     /// The first copied frames, in presentation order.
     body: Vec<Fingerprint>,
 }
 
-/// Fingerprints of the first frames after `seam`, decoded from the source.
-pub(super) fn frames_after(
-    video: &Track<'_>,
-    seam: &Seam,
-    source: &impl FileExt,
-) -> Result<Vec<Fingerprint>, Failure> {
-    let avcc = avcc(video)?;
-    let (first, last) = seam.samples;
-    let samples = video
-        .samples
-        .iter()
-        .take(last)
-        .skip(first)
-        .take(FRAMES_AFTER);
-    let samples = samples.map(|sample| read(&sample, source));
-    let samples = samples.collect::<Result<Vec<_>, Failure>>()?;
-    frame_check::decode(&avcc, samples)
-}
-
 impl SeamCheck {
-    /// `head` has the fingerprints of the encoded frames, and `body` is the result of
-    /// [`frames_after`].
-    pub(super) const fn of(head: Vec<Fingerprint>, body: Vec<Fingerprint>) -> Self {
-        Self { head, body }
+    /// `head` has the fingerprints of the encoded frames. Those after `seam` are decoded from `source`.
+    pub(crate) fn new(
+        head: Vec<Fingerprint>,
+        video: &Track<'_>,
+        seam: &Seam,
+        source: &impl FileExt,
+    ) -> Result<Self, Failure> {
+        let (first, last) = seam.samples;
+        let samples = video.samples.iter().take(last).skip(first);
+        let body = decode(video, samples.take(FRAMES_AFTER), source)?;
+        Ok(Self { head, body })
     }
 
     /// Decodes the frames around the seam from the written `file`: its first frame, the last GOP
     /// that was encoded, and the first frames that were copied.
-    pub(super) fn check(&self, video: &Track<'_>, file: &impl FileExt) -> Result<(), Failure> {
+    pub(crate) fn check(&self, video: &Track<'_>, file: &impl FileExt) -> Result<(), Failure> {
         let samples: Vec<Sample> = video.samples.iter().collect();
         let seam = self.head.len();
         let Some((head, body)) = samples.split_at_checked(seam) else {
-            return Err(mismatch(&format!("it has only {} frames", samples.len())));
+            return Err(mismatch(format!("it has only {} frames", samples.len())));
         };
+
+        // The encoded GOPs are closed, so they start at the same position in both orders.
         let last_gop = head.iter().rposition(|sample| sample.sync).unwrap_or(0);
-        let copied = body.iter().take(self.body.len());
-        let first = head.iter().take(1.min(last_gop));
-        let around: Vec<Sample> = first
-            .chain(&head[last_gop..])
-            .chain(copied)
-            .copied()
-            .collect();
-        let coded = around.iter().map(|sample| read(sample, file));
-        let coded = coded.collect::<Result<Vec<_>, Failure>>()?;
-        let shown = frame_check::decode(&avcc(video)?, coded)?;
-        // All encoded frames are displayed before the copied ones.
-        let mut presentation_order: Vec<(i64, usize)> = head
-            .iter()
-            .enumerate()
-            .map(|(number, sample)| (sample.time, number))
-            .collect();
-        presentation_order.sort_unstable();
-        let rank = |number: usize| {
-            presentation_order
-                .iter()
-                .position(|(_, other)| *other == number)
-        };
-        let mut expected: Vec<usize> = (0..1.min(last_gop))
-            .chain(last_gop..seam)
-            .filter_map(rank)
-            .collect();
-        expected.sort_unstable();
-        let expected: Vec<&Fingerprint> = expected
-            .iter()
-            .filter_map(|position| self.head.get(*position))
+        let checked = || (0..last_gop.min(1)).chain(last_gop..seam);
+        let around = checked()
+            .map(|at| &head[at])
+            .chain(body.iter().take(self.body.len()));
+        let shown = decode(video, around.copied(), file)?;
+        let expected: Vec<_> = checked()
+            .map(|at| &self.head[at])
             .chain(&self.body)
             .collect();
+
         if shown.len() != expected.len() {
-            return Err(mismatch(&format!(
+            return Err(mismatch(format!(
                 "only {} of the {} frames around the splice point can be decoded",
                 shown.len(),
                 expected.len()
@@ -104,7 +72,7 @@ impl SeamCheck {
         }
         let mut pairs = shown.iter().zip(&expected);
         match pairs.position(|(shown, expected)| !shown.is_similar_to(expected)) {
-            Some(position) => Err(mismatch(&format!(
+            Some(position) => Err(mismatch(format!(
                 "frame {position} of the {} around the splice point does not match",
                 expected.len()
             ))),
@@ -113,10 +81,16 @@ impl SeamCheck {
     }
 }
 
-fn avcc(video: &Track<'_>) -> Result<Vec<u8>, Failure> {
+/// The fingerprints of `samples` of `video`, in presentation order.
+fn decode(
+    video: &Track<'_>,
+    samples: impl Iterator<Item = Sample>,
+    file: &impl FileExt,
+) -> Result<Vec<Fingerprint>, Failure> {
     let avcc = video.box_of_entry(*b"avcC");
     let avcc = avcc.ok_or_else(|| internal("the video track has no parameter sets"))?;
-    Ok(avcc.to_vec())
+    let coded = samples.map(|sample| read(&sample, file));
+    frame_check::decode(avcc, coded.collect::<Result<_, _>>()?)
 }
 
 /// Reads the data of a sample, and returns it with a timestamp for sorting.

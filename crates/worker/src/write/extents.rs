@@ -1,65 +1,22 @@
-//! Pulls: copies of whole GOPs, which refer to the original's bytes instead of repeating them.
+//! Writes a pulled file, which refers to the original's bytes instead of repeating them.
 
-use container::mp4::cut::Error;
-use container::mp4::excerpt::Bounds;
 use container::mp4::write::FileLayout;
-use protocol::failure::{Failure, FailureClass, FailureCode};
-use protocol::media::fallback::is_avoidable;
-use protocol::media::manifest::Manifest;
+use protocol::failure::Failure;
 use protocol::media::pull::{EXTENTS_LIMIT, Extent, Layout};
-use protocol::worker::SubclipTask;
 
-use super::stream_copy::{self, SOURCE_FILE};
-use super::{cannot_cut, copy, method};
-use crate::jobs::fallback::Progress;
+use super::output::Stream;
 use crate::source::original::Original;
-use crate::write::output::{Output, Stream};
 
-/// Copies at least the frames of `task` that the original has.
-pub(super) fn run(
-    task: &SubclipTask,
-    input: &str,
-    output: &Output,
-    progress: Progress<'_>,
-) -> Result<Manifest, Failure> {
-    if !method::can_pull(&task.probe) {
-        return Err(cannot_cut(Error::Codec));
-    }
-    let mut task = task.clone();
-    task.recording = None;
-    task.probe.found.fallback = None;
-    task.probe.set_held_frames(0);
-    task.frames.end = task.frames.end.min(task.probe.video.frames);
-    if task.frames.is_empty() {
-        return Err(not_copied("The range has only held frames."));
-    }
-
-    // The node pulls the whole original instead, whatever has prevented the copy.
-    stream_copy::run(&task, Bounds::WholeGops, input, output, progress).map_err(|failure| {
-        let is_permanent = failure.class == FailureClass::Input || is_avoidable(&failure);
-        if is_permanent && failure.code != FailureCode::SubclipNotCut {
-            return not_copied(&format!("{} {}", failure.message, failure.detail));
-        }
-        failure
-    })
-}
-
-fn not_copied(detail: &str) -> Failure {
-    Failure::new(
-        FailureClass::Input,
-        FailureCode::SubclipNotCut,
-        "These frames can't be copied out of this file. Download the whole original instead.",
-        detail,
-    )
-}
+/// Index of the original among the files of a cut.
+pub(crate) const SOURCE_FILE: usize = 0;
 
 /// Hashes the file that `file` describes, and writes only the bytes that aren't referred to. Returns
 /// `None` if all of them were written.
-pub(super) fn write(
+pub(crate) fn write(
     file: &FileLayout,
     files: &[Original],
     writer: &mut Stream,
-    progress: Progress<'_>,
+    progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Option<Layout>, Failure> {
     let mut hasher = blake3::Hasher::new();
     let mut extents = Extents::default();
@@ -72,7 +29,7 @@ pub(super) fn write(
         }
         writer.write(bytes)
     };
-    copy::read(file, files, &mut take, progress)?;
+    super::file::read(file, files, &mut take, progress)?;
 
     Ok((!extents.all.is_empty()).then(|| Layout {
         size_bytes: file.size_bytes(),

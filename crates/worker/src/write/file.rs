@@ -1,73 +1,52 @@
-//! Subclips by stream copy: an edit list hides the copied frames outside the range.
+//! Writes an MP4 or MOV file from the samples in other files, and reads and builds indexes.
 
-use std::os::unix::fs::FileExt;
+use std::io::{Read, Seek, SeekFrom};
 
-use container::mp4::write::{Brand, FileLayout};
-use protocol::failure::Failure;
-use protocol::worker::SubclipTask;
+use container::mp4::cut;
+use container::mp4::layout::Layout;
+use container::mp4::moov::Moov;
+use container::mp4::movie::Movie;
+use container::mp4::write::FileLayout;
+use protocol::failure::{Failure, FailureClass, FailureCode};
+use protocol::media::isobmff::Boxes;
 
-use crate::source::check::Refusal;
+use super::cmaf;
+use super::output::Stream;
+use crate::base::pipeline::internal;
 use crate::source::original::Original;
-use crate::write::output::Stream;
+use crate::source::sample_reader::unreadable;
 
 /// Size of the copy buffer. It fits into the CPU's cache, where it is hashed.
 const COPY_BYTES: u64 = 256 << 10;
 
 /// Index among the files of a cut of a file that consists of pieces of the others.
-pub(super) const VIRTUAL_FILE: usize = usize::MAX;
-
-/// The source's container format, or MOV if a synced audio recording is added as PCM.
-pub(super) fn brand(task: &SubclipTask) -> Brand {
-    match task.probe.container.as_str() {
-        "mov" => Brand::Mov,
-        _ if task.recording.is_some() => Brand::Mov,
-        _ => Brand::Mp4,
-    }
-}
-
-pub(super) const fn extension(brand: Brand) -> &'static str {
-    match brand {
-        Brand::Mov => "mov",
-        Brand::Mp4 => "mp4",
-    }
-}
+pub(crate) const VIRTUAL_FILE: usize = usize::MAX;
 
 /// Writes the file that `layout` describes from the samples in `files`, and reports bytes done.
 pub(crate) fn write(
     layout: &FileLayout,
-    files: &[impl FileExt],
+    files: &[Original],
     writer: &mut Stream,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(), Failure> {
     read(layout, files, &mut |_, bytes| writer.write(bytes), progress)
 }
 
-/// Like [`write`], for files that include the source. Its missing chunks are fetched ahead.
-pub(super) fn write_from_source(
-    layout: &FileLayout,
-    files: &[Original],
-    writer: &mut Stream,
-    progress: &mut dyn FnMut(u64, u64),
-) -> Result<(), Failure> {
-    if let Some(source) = files.first() {
-        let extents = layout.extents.iter().filter(|(file, _)| *file == 0);
-        let announced = source.announce_exactly(extents.map(|(_, extent)| extent.clone()));
-        announced.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
-    }
-    write(layout, files, writer, progress)
-}
-
 /// Receives a block of a file. If it is copied, it comes with the index of its file and its offset.
 type Take<'a> = &'a mut dyn FnMut(Option<(usize, u64)>, &[u8]) -> Result<(), Failure>;
 
-/// Passes the file that `layout` describes to `take`, block by block, and reports bytes done.
+/// Passes the file that `layout` describes to `take`, block by block, and reports bytes done. The
+/// first of `files` can be the source, whose missing chunks are then fetched ahead.
 pub(super) fn read(
     layout: &FileLayout,
-    files: &[impl FileExt],
+    files: &[Original],
     take: Take<'_>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(), Failure> {
-    let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
+    let extents = layout.extents.iter().filter(|(file, _)| *file == 0);
+    let announced = files[0].announce_exactly(extents.map(|(_, extent)| extent.clone()));
+    announced.map_err(|error| unreadable(&error))?;
+
     let total = layout.size_bytes();
     take(None, &layout.head)?;
     let mut done = layout.head.len() as u64;
@@ -77,7 +56,8 @@ pub(super) fn read(
         while at < extent.end {
             let length = (extent.end - at).min(COPY_BYTES);
             let block = &mut buffer[..usize::try_from(length).unwrap_or(0)];
-            files[*file].read_exact_at(block, at).map_err(unreadable)?;
+            let read = files[*file].read_exact_at(block, at);
+            read.map_err(|error| unreadable(&error))?;
             take(Some((*file, at)), block)?;
             at += length;
             done += length;
@@ -85,4 +65,39 @@ pub(super) fn read(
         }
     }
     Ok(())
+}
+
+/// The content of a `moov` box that describes one track of `media`, without samples.
+pub(crate) fn index_of(timescale: u32, media: &cmaf::Media<'_>) -> Result<Vec<u8>, Failure> {
+    let segment =
+        cmaf::init_segment(timescale, media).map_err(|error| internal(&error.to_string()))?;
+    let moov = Boxes::new(&segment).find(*b"moov").map(<[u8]>::to_vec);
+    moov.ok_or_else(|| internal("an init segment has no index"))
+}
+
+/// Parses an index that this job has built.
+pub(crate) fn parse_movie(moov: &[u8]) -> Result<Movie<'_>, Failure> {
+    Movie::parse(moov).map_err(|error| internal(&error.to_string()))
+}
+
+/// Reads the content of a file's `moov` box. What follows it can be truncated.
+pub(crate) fn read_moov(file: &mut (impl Read + Seek)) -> Result<Vec<u8>, String> {
+    let to_text = |error: std::io::Error| error.to_string();
+    let size_bytes = file.seek(SeekFrom::End(0)).map_err(to_text)?;
+    let layout = Layout::scan(file, size_bytes).map_err(to_text)?;
+    let moov = layout
+        .required_moov()
+        .and_then(|range| Moov::read(file, &range));
+    Ok(moov.map_err(|error| error.to_string())?.bytes)
+}
+
+/// Converts a cut error to an input failure, which is not retried because it would fail again.
+#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
+pub(crate) fn cannot_cut(error: cut::Error) -> Failure {
+    Failure::new(
+        FailureClass::Input,
+        FailureCode::SubclipNotCut,
+        format!("A subclip cannot be created from this file: {error}."),
+        error.detail(),
+    )
 }

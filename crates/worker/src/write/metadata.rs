@@ -1,4 +1,4 @@
-//! Lays out a subclip's file with the timecode, metadata and data tracks of its source.
+//! Lays out a file with the timecode of its source, and a copy also with its metadata and data tracks.
 
 use std::io::{self, Seek, SeekFrom};
 
@@ -11,33 +11,35 @@ use protocol::failure::Failure;
 use protocol::media::colour::ColourSource;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
-use protocol::worker::SubclipTask;
+use protocol::worker::FileTask;
 
-use super::{cannot_cut, read_moov, start_timecode};
+use super::file::{cannot_cut, read_moov};
 use crate::base::parser_log;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 
 /// Computes the layout of the file for `cut`, and the fields of its manifest about metadata. It
 /// adds the data tracks of the source at `input` to `cut`, and their file to `files`.
-pub(super) fn layout(
-    task: &SubclipTask,
+pub(crate) fn layout(
+    task: &FileTask,
     input: &str,
     brand: Brand,
     cut: &mut Cut<'_>,
     files: &mut Vec<Original>,
 ) -> Result<(FileLayout, Manifest), Failure> {
-    let probe = &task.probe;
-    let metadata = task.keeps_metadata.then(|| read(probe, input, cut, files));
+    // The file of a preset describes its frames itself.
+    let (probe, is_like_source) = (&task.probe, task.preset().is_none());
+    let keeps_metadata = is_like_source && task.spec.keeps_metadata;
+    let metadata = keeps_metadata.then(|| read(probe, input, cut, files));
     let metadata = metadata.transpose().map_err(|error| unreadable(&error))?;
 
-    let colour = probe.video.resolved_colour;
+    let colour = probe.video.resolved_colour.filter(|_| is_like_source);
     let in_sei = colour.filter(|colour| colour.transfer_source == ColourSource::Sei);
     let transfer = in_sei.and_then(|colour| u8::try_from(colour.values.transfer).ok());
-    let start = start_timecode(task).map(|timecode| Start {
+    let start = task.start_timecode().map(|timecode| Start {
         timecode,
         rate: probe.video.frame_rate,
-        frames: task.frames.len(),
+        frames: task.spec.frames.len() + task.slate_frames(),
         reel: probe.reel.as_deref(),
     });
     let file = FileLayout::of_source(cut, brand, start, transfer, metadata.as_ref());

@@ -1,41 +1,50 @@
 //! Writes a piece of a file, and reads all pieces for their join.
 //!
-//! A piece is its encoded samples and an index. The index belongs to the kind of file, so the node
-//! treats it as opaque.
+//! A piece is its encoded samples and an index, which the node treats as opaque.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _};
 
 use protocol::failure::Failure;
+use protocol::file::Spec;
 use protocol::id::BlobHash;
 use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::manifest::{FilePiece, Manifest, Object};
-use protocol::worker::pieces::{FOLDER, MANIFESTS_FILE, VIDEO_FILE};
+use protocol::worker::FileTask;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::output::Output;
+use super::video::VideoIndex;
 use crate::base::pipeline::internal;
-use crate::write::output::Output;
 
 /// Size of the copy buffer. It fits into the CPU's cache, where it is hashed.
 const COPY_BYTES: usize = 256 << 10;
 
-/// Copies the files with `samples` into `output`, and writes `index`. The caller of the task sets the
-/// fingerprint.
-pub(crate) fn write(
+/// Writes `index` into `output`, which has `samples`, and returns the manifest of this piece of `spec`.
+pub(crate) fn manifest(
+    spec: &Spec,
     index: &impl Serialize,
-    samples: &[&File],
+    samples: Vec<Object>,
     output: &Output,
-) -> Result<FilePiece, Failure> {
+) -> Result<Manifest, Failure> {
     let index = serde_json::to_vec(index).map_err(|error| internal(&error.to_string()))?;
-    let copies = samples.iter().enumerate();
-    let copies = copies.map(|(track, file)| copy(file, &format!("samples{track}"), output));
-
-    Ok(FilePiece {
-        fingerprint: BlobHash::default(),
-        samples: copies.collect::<Result<_, _>>()?,
+    let piece = FilePiece {
+        fingerprint: spec.hash(),
         index: output.write("index", "json", &index)?,
+        samples,
+    };
+
+    Ok(Manifest {
+        piece: Some(piece),
+        ..Manifest::default()
     })
+}
+
+/// Copies the files of several tracks into `output`.
+pub(crate) fn copy_samples(files: &[&File], output: &Output) -> Result<Vec<Object>, Failure> {
+    let copy = |(track, file): (usize, &&File)| copy(file, &format!("samples{track}"), output);
+    files.iter().enumerate().map(copy).collect()
 }
 
 fn copy(mut file: &File, stem: &str, output: &Output) -> Result<Object, Failure> {
@@ -57,36 +66,32 @@ pub(crate) struct Pieces {
     manifests: Vec<Manifest>,
 }
 
-/// One piece of the video.
-pub(crate) struct VideoPiece<Index> {
-    /// Where its samples start in [`Pieces::video_file`].
-    pub(crate) offset: u64,
-    pub(crate) index: Index,
-}
-
 impl Pieces {
     pub(crate) fn open(output: &Output) -> Result<Self, Failure> {
-        let folder = output.subfolder(FOLDER)?;
-        let manifests = parse(&folder.read(&unlisted(MANIFESTS_FILE))?)?;
+        let folder = output.subfolder(FileTask::PIECES_FOLDER)?;
+        let manifests = parse(&folder.read(&unlisted(FileTask::MANIFESTS_FILE))?)?;
         Ok(Self { folder, manifests })
     }
 
-    /// The samples of all video pieces.
-    pub(crate) fn video_file(&self) -> Result<File, Failure> {
-        self.folder.open(&unlisted(VIDEO_FILE))
-    }
-
-    /// The video pieces, in order.
-    pub(crate) fn video<Index: DeserializeOwned>(&self) -> Result<Vec<VideoPiece<Index>>, Failure> {
+    /// The samples and the index of all video pieces, as if they had been encoded at once.
+    pub(crate) fn video(&self) -> Result<(File, VideoIndex), Failure> {
         let manifests = self.manifests.iter().filter(|it| it.frames.is_some());
-        let (mut pieces, mut offset) = (Vec::new(), 0);
+        let (mut joined, mut offset) = (None::<VideoIndex>, 0);
 
         for piece in manifests.filter_map(|manifest| manifest.piece.as_ref()) {
-            let index = parse(&self.folder.read(&piece.index)?)?;
-            pieces.push(VideoPiece { offset, index });
+            let index: VideoIndex = parse(&self.folder.read(&piece.index)?)?;
+            match &mut joined {
+                Some(joined) if joined.record != index.record => {
+                    return Err(incompatible("their codec parameters"));
+                }
+                Some(joined) => joined.append(index, offset),
+                None => joined = Some(index),
+            }
             offset += piece.samples.iter().map(|it| it.size_bytes).sum::<u64>();
         }
-        Ok(pieces)
+
+        let index = joined.ok_or_else(|| internal("the pieces have no video"))?;
+        Ok((self.folder.open(&unlisted(FileTask::VIDEO_FILE))?, index))
     }
 
     /// The index of the audio, and the samples of each track.
@@ -106,12 +111,8 @@ pub(crate) fn complete(manifest: &mut Manifest, output: &Output) -> Result<(), F
     let Pieces { folder, manifests } = Pieces::open(output)?;
 
     for piece in manifests {
-        let own = piece.frames.unwrap_or_default();
-        // A decoder also reports damage in the frames around its piece.
-        for mut damage in piece.damage {
-            (damage.start, damage.end) = (damage.start.max(own.start), damage.end.min(own.end));
+        for damage in piece.damage {
             match manifest.damage.last_mut() {
-                _ if damage.start >= damage.end => {}
                 Some(last) if last.end == damage.start => last.end = damage.end,
                 _ => manifest.damage.push(damage),
             }

@@ -19,6 +19,7 @@ use super::probe::probe;
 use super::render::joined;
 use super::subclips::{audio_of, cut, grey};
 use super::{first_or_all, named_or_all};
+use crate::subclips::offered;
 
 type Checked = Result<(), String>;
 
@@ -82,9 +83,9 @@ pub(crate) fn proxy_with_lut(
     lut: Option<&protocol::preset::Lut>,
 ) -> Result<(tempfile::TempDir, PathBuf, Proxy), String> {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let task =
-        worker::jobs::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
-    let task = Task::Proxy(Box::new(task));
+    let task = samples::proxy_task(facts.clone(), preset, lut);
+    worker::jobs::file::check(facts, &task.spec.output).map_err(|error| error.to_string())?;
+    let task = Task::from(task);
     let request = samples::request(source, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {} {}", failure.code, failure.message, failure.detail))?;
@@ -397,7 +398,7 @@ fn ranges(frames: u64) -> Vec<FrameRange> {
 /// the source frame that each frame shows.
 fn check_subclips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>) -> Checked {
     for mode in Mode::ALL {
-        if worker::jobs::subclip::pipeline::offered(mode, source).is_err() {
+        if offered(mode, source).is_err() {
             continue;
         }
         for frames in first_or_all(1, ranges(case.frames)) {

@@ -9,7 +9,7 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Output, Recording, Request, SubclipTask, Task};
+use protocol::worker::{FileTask, Output, Recording, Request, Task};
 use testkit_base::samples;
 
 use super::audio_files::made;
@@ -102,18 +102,17 @@ fn the_recording_follows_the_camera_audio_track() {
         .into_iter()
         .find(|preset| preset.name == "prores-proxy");
     let preset = preset.expect("built in");
-    let task = worker::jobs::proxy::pipeline::task(&take.facts, &preset, None, 2).expect("offered");
-    let task = Task::Proxy(Box::new(protocol::worker::ProxyTask {
-        recording: recording.clone(),
-        ..task
-    }));
+    let task = Task::from(FileTask {
+        recording,
+        ..samples::proxy_task(take.facts.clone(), &preset, None)
+    });
     let (proxy, manifest) = take.render("proxy", &task);
     check(&proxy, EARLIER, 4 * RATE);
     let facts = manifest.proxy.expect("a proxy").facts;
     assert_eq!(facts.audio.len(), 2);
 
     let subclip = |take: &Take, mode| {
-        Task::Subclip(SubclipTask {
+        Task::from(FileTask {
             recording: Some(Box::new(take.recording.clone())),
             ..samples::subclip_task(take.facts.clone(), FrameRange { start: 25, end: 50 }, mode)
         })
@@ -161,7 +160,7 @@ fn a_take_with_one_file_per_track_is_one_recording() {
 
     // A subclip of the synced video has every track after the camera's.
     let frames = FrameRange { start: 25, end: 50 };
-    let task = Task::Subclip(SubclipTask {
+    let task = Task::from(FileTask {
         recording: Some(Box::new(take.recording.clone())),
         ..samples::subclip_task(take.facts.clone(), frames, Mode::Instant)
     });
@@ -173,7 +172,7 @@ fn a_take_with_one_file_per_track_is_one_recording() {
 
     // A subclip of the take itself is one polyphonic file.
     let task = samples::subclip_task(take.recording.probe.clone(), frames, Mode::Smart);
-    let task = Task::Subclip(task);
+    let task = Task::from(task);
     take.run_recording(task.clone()).expect("cut");
     let output = folder.join("recording");
     let manifest = media::verify::unit(&output, &task).expect("verified");

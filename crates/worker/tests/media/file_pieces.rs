@@ -6,15 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use media::verify;
+use protocol::file::Output;
 use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
+use protocol::preset::overlays::{Logo, Overlays, Position};
 use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 use protocol::subclip::Mode;
-use protocol::worker::pieces::{FOLDER, MANIFESTS_FILE, VIDEO_FILE};
-use protocol::worker::{
-    FileStep, LadderTask, ProxyTask, Recording, SubclipOutput, SubclipTask, Task,
-};
+use protocol::worker::{FileTask, LadderTask, Recording, Step, Task};
 use testkit_base::samples;
 
 use crate::audio_files::made;
@@ -75,8 +74,8 @@ impl Source {
         }
     }
 
-    fn encoding(&self, preset: &Preset, lut: Option<&Lut>) -> ProxyTask {
-        worker::jobs::proxy::pipeline::task(&self.probe, preset, lut, 2).expect("offered")
+    fn encoding(&self, preset: &Preset, lut: Option<&Lut>) -> FileTask {
+        samples::proxy_task(self.probe.clone(), preset, lut)
     }
 
     fn new_folder(&self) -> PathBuf {
@@ -91,28 +90,24 @@ impl Source {
         (folder.join(name), manifest)
     }
 
-    /// Renders `pieces`, and passes them to `join` as a node does.
-    fn join(&self, pieces: &[Task], join: &Task) -> (PathBuf, Manifest) {
-        self.join_with(pieces, join, |task, folder| {
-            rendered(&self.path, folder, task).expect("a piece")
-        })
-    }
-
-    fn join_with(
+    /// Renders `pieces` with `render`, and passes them to `join` as a node does.
+    fn join(
         &self,
         pieces: &[Task],
         join: &Task,
         render: impl Fn(&Task, &Path) -> Manifest,
     ) -> (PathBuf, Manifest) {
         let output = self.new_folder();
-        let inputs = output.join(FOLDER);
+        let inputs = output.join(FileTask::PIECES_FOLDER);
         fs::create_dir(&inputs).expect("writable");
-        let mut video = fs::File::create(inputs.join(VIDEO_FILE)).expect("writable");
+        let mut video = fs::File::create(inputs.join(FileTask::VIDEO_FILE)).expect("writable");
 
         let mut manifests = Vec::new();
         for task in pieces {
             let folder = self.new_folder();
             let manifest = render(task, &folder);
+            let fingerprint = manifest.piece.as_ref().map(|piece| piece.fingerprint);
+            assert_eq!(fingerprint, join.as_file().map(|join| join.spec.hash()));
             for object in manifest.objects() {
                 fs::copy(folder.join(&object.name), inputs.join(&object.name)).expect("copied");
             }
@@ -125,38 +120,30 @@ impl Source {
         verify::seams(&manifests).expect("the pieces fit together");
 
         let text = serde_json::to_vec(&manifests).expect("plain data");
-        fs::write(inputs.join(MANIFESTS_FILE), text).expect("writable");
+        fs::write(inputs.join(FileTask::MANIFESTS_FILE), text).expect("writable");
         self.file(join, &output)
     }
 
-    /// Returns the file of one job and the joined one. `wrap` makes the task that writes the file.
-    fn both(
-        &self,
-        encoding: &ProxyTask,
-        frames: FrameRange,
-        wrap: impl Fn(ProxyTask) -> Task,
-    ) -> [PathBuf; 2] {
-        let at = |step| ProxyTask {
-            step,
+    /// Returns the file of one job and the joined one.
+    fn both(&self, task: &FileTask) -> [PathBuf; 2] {
+        let (pieces, join) = split(&FileTask {
             threads: 1,
-            encodes_repeats: true,
-            ..encoding.clone()
-        };
-        let steps = cut(frames).map(FileStep::Video).into_iter();
-        let steps = steps.chain([FileStep::Audio(frames)]);
-        let pieces: Vec<Task> = steps.map(|step| Task::Proxy(Box::new(at(step)))).collect();
+            ..task.clone()
+        });
 
-        let (whole, expected) = self.file(&wrap(encoding.clone()), &self.new_folder());
-        let (joined, found) = self.join(&pieces, &wrap(at(FileStep::Join)));
+        let (whole, expected) = self.file(&task.clone().into(), &self.new_folder());
+        let (joined, found) = self.join(&pieces, &join, |task, folder| {
+            rendered(&self.path, folder, task).expect("a piece")
+        });
         let map = |manifest: Manifest| manifest.proxy.map(|proxy| proxy.frame_map);
         assert_eq!(map(found), map(expected), "{}", self.path.display());
         [whole, joined]
     }
 
     /// Renders `task` into `folder` with the same frames of a ladder; `None` if only the ladder is.
-    fn with_ladder(&self, task: &ProxyTask, folder: &Path) -> Option<Manifest> {
+    fn with_ladder(&self, task: &FileTask, folder: &Path) -> Option<Manifest> {
         let ladder = match task.step {
-            FileStep::Video(frames) => LadderTask {
+            Step::Video(frames) => LadderTask {
                 cuts: vec![frames.start],
                 keys: vec![frames.start],
                 gop_frames: 30,
@@ -174,50 +161,53 @@ impl Source {
         let moved = fs::rename(output.join(LadderTask::PROXY_FOLDER), folder);
         verify::unit(&output, &ladder).expect("a valid ladder");
 
-        let task = Task::Proxy(Box::new(task.clone()));
+        let task = Task::from(task.clone());
         moved
             .ok()
             .map(|()| verify::unit(folder, &task).expect("a valid proxy"))
     }
 
     /// Asserts that sharing a ladder's decode, whole or in pieces, doesn't change the proxy.
-    fn assert_identical_with_ladder(&self, encoding: &ProxyTask) {
-        let (whole, _) = self.file(&Task::Proxy(Box::new(encoding.clone())), &self.new_folder());
-        let label = format!("{} as {}", self.path.display(), encoding.preset.codec);
+    fn assert_identical_with_ladder(&self, encoding: &FileTask) {
+        let (whole, _) = self.file(&encoding.clone().into(), &self.new_folder());
+        let label = format!(
+            "{} as {}",
+            self.path.display(),
+            encoding.preset().expect("a preset").codec
+        );
 
         let folder = self.new_folder();
         let manifest = self.with_ladder(encoding, &folder).expect(&label);
         let shared = folder.join(manifest.proxy.expect("a file").object.name);
         assert_identical(&[whole.clone(), shared], &label);
 
-        let at = |step| {
-            Task::Proxy(Box::new(ProxyTask {
-                step,
-                encodes_repeats: true,
-                ..encoding.clone()
-            }))
-        };
-        let frames = self.all_frames();
-        let steps = cut(frames).map(FileStep::Video).into_iter();
-        let pieces: Vec<Task> = steps.chain([FileStep::Audio(frames)]).map(at).collect();
+        let (pieces, join) = split(encoding);
         // The middle piece is rendered alone, as after a failure.
-        let (joined, _) = self.join_with(&pieces, &at(FileStep::Join), |task, folder| match task {
-            Task::Proxy(piece) if [0, 2].map(|it| &pieces[it]).contains(&task) => {
+        let (joined, _) = self.join(&pieces, &join, |task, folder| match task {
+            Task::File(piece) if [0, 2].map(|it| &pieces[it]).contains(&task) => {
                 self.with_ladder(piece, folder).expect(&label)
             }
             _ => rendered(&self.path, folder, task).expect("a piece"),
         });
         assert_identical(&[whole, joined], &label);
     }
-
-    fn both_proxies(&self, encoding: &ProxyTask) -> [PathBuf; 2] {
-        self.both(encoding, self.all_frames(), |it| Task::Proxy(Box::new(it)))
-    }
 }
 
-/// Three pieces, which start at a keyframe and between keyframes.
-fn cut(frames: FrameRange) -> [FrameRange; 3] {
-    [(frames.start, 20), (20, 47), (47, frames.end)].map(|(start, end)| FrameRange { start, end })
+/// The tasks of three pieces, which start at a keyframe and between keyframes, and of the audio if it
+/// isn't copied. Also returns their join.
+fn split(task: &FileTask) -> (Vec<Task>, Task) {
+    let at = |step| {
+        Task::from(FileTask {
+            step,
+            ..task.clone()
+        })
+    };
+    let FrameRange { start, end } = task.spec.frames;
+
+    let video = [(start, 20), (20, 47), (47, end)]
+        .map(|(start, end)| Step::Video(FrameRange { start, end }));
+    let steps = video.into_iter().chain(task.preset().map(|_| Step::Audio));
+    (steps.map(at).collect(), at(Step::Join))
 }
 
 fn preset(codec: EditCodec) -> Preset {
@@ -311,7 +301,7 @@ fn prores_and_dnxhr_files_are_identical() {
         let source = Source::new(case);
         let own = codecs[number % codecs.len()].to_string();
         for codec in named_or_all(&[&own], codecs.map(|it| (it.to_string(), it)), |it| &it.0) {
-            let files = source.both_proxies(&source.encoding(&preset(codec.1), None));
+            let files = source.both(&source.encoding(&preset(codec.1), None));
             assert_identical(&files, &format!("{} as {}", case.0, codec.0));
         }
     }
@@ -354,9 +344,18 @@ fn a_proxy_from_the_decode_of_a_ladder_is_identical() {
 #[test]
 fn a_proxy_that_fails_does_not_affect_its_ladder() {
     let source = Source::new(SOURCES[0]);
-    let mut encoding = source.encoding(&preset(EditCodec::ProresProxy), None);
-    // The task lacks this LUT.
-    encoding.preset.lut = Some(protocol::id::BlobHash::of(b""));
+    let mut overlays = Overlays::review();
+    overlays.logo = Some(Logo {
+        image: Some(protocol::id::BlobHash::of(b"")),
+        position: Position::TopLeft,
+        opacity_percent: 100,
+    });
+    // The task lacks this logo.
+    let preset = Preset {
+        overlays: Some(Box::new(overlays)),
+        ..preset(EditCodec::ProresProxy)
+    };
+    let encoding = source.encoding(&preset, None);
 
     assert!(
         source
@@ -393,31 +392,25 @@ fn slates_burn_ins_luts_and_synced_audio_are_identical() {
     };
     assert_eq!(preset.slate_frames(), 1);
 
-    let encoding = ProxyTask {
+    let encoding = FileTask {
         recording: Some(Box::new(Recording {
             input: text(&audio).to_owned(),
             parts: Vec::new(),
             probe: probe(&audio).expect("readable"),
             start_ns: 300_000_000,
         })),
-        encodes_repeats: true,
         ..source.encoding(&preset, Some(&lut))
     };
-    assert_identical(&source.both_proxies(&encoding), "all options");
+    assert_identical(&source.both(&encoding), "all options");
 }
 
 #[test]
 fn a_subclip_with_a_preset_is_identical() {
     let source = Source::new(SOURCES[0]);
     let frames = FrameRange { start: 7, end: 66 };
-    let encoding = source.encoding(&preset(EditCodec::DnxhrHqx), None);
+    let output = Output::of_preset(&preset(EditCodec::DnxhrHqx));
 
-    let files = source.both(&encoding, frames, |encoding| {
-        Task::Subclip(SubclipTask {
-            output: SubclipOutput::Preset(Box::new(encoding)),
-            ..samples::subclip_task(source.probe.clone(), frames, Mode::Encode)
-        })
-    });
+    let files = source.both(&samples::file_task(source.probe.clone(), frames, output));
     assert_identical(&files, "a range");
 }
 
@@ -425,7 +418,7 @@ fn a_subclip_with_a_preset_is_identical() {
 fn h264_proxies_and_review_files_are_equally_good() {
     let source = Source::new(SOURCES[0]);
     for codec in [EditCodec::H264Intra, EditCodec::H264] {
-        let files = source.both_proxies(&source.encoding(&preset(codec), None));
+        let files = source.both(&source.encoding(&preset(codec), None));
         assert_equivalent(&files, &source.path, 0);
     }
 }
@@ -435,16 +428,7 @@ fn encoded_subclips_are_equally_good() {
     for case in first_or_all(1, [SOURCES[0], SOURCES[5]]) {
         let source = Source::new(case);
         let frames = FrameRange { start: 7, end: 66 };
-        let task = |frames, output| {
-            Task::Subclip(SubclipTask {
-                output,
-                ..samples::subclip_task(source.probe.clone(), frames, Mode::Encode)
-            })
-        };
-
-        let (whole, _) = source.file(&task(frames, SubclipOutput::ByMode), &source.new_folder());
-        let pieces = cut(frames).map(|frames| task(frames, SubclipOutput::Piece));
-        let (joined, _) = source.join(&pieces, &task(frames, SubclipOutput::Joined));
-        assert_equivalent(&[whole, joined], &source.path, frames.start);
+        let task = samples::subclip_task(source.probe.clone(), frames, Mode::Encode);
+        assert_equivalent(&source.both(&task), &source.path, frames.start);
     }
 }

@@ -9,7 +9,7 @@ use protocol::media::manifest::Proxy;
 use protocol::preset::overlays::{Logo, Mask, Position, SubtitleBurnIn};
 use protocol::preset::{EditCodec, Overlays, Preset};
 use protocol::transcript::Cue;
-use protocol::worker::{ProxyTask, Recording, Request, Task};
+use protocol::worker::{FileTask, Recording, Request};
 
 use super::probe::probe;
 use super::{first_or_all, named_or_all};
@@ -45,18 +45,17 @@ impl Source {
     }
 
     /// Renders and verifies a proxy.
-    fn render(&self, preset: &Preset, change: impl Fn(&mut ProxyTask)) -> (PathBuf, Proxy) {
+    fn render(&self, preset: &Preset, change: impl Fn(&mut FileTask)) -> (PathBuf, Proxy) {
         let output = tempfile::tempdir_in(&self.folder).expect("a folder").keep();
         let facts = probe(&self.path).expect("a video");
-        let mut task =
-            worker::jobs::proxy::pipeline::task(&facts, preset, None, 2).expect("offered");
+        let mut task = testkit_base::samples::proxy_task(facts, preset, None);
         change(&mut task);
         let request = Request {
             input: self.path.display().to_string(),
             parts: Vec::new(),
             filename: "source.mov".to_owned(),
             output: output.display().to_string(),
-            task: Task::Proxy(Box::new(task)),
+            task: task.into(),
             gpu: None,
         };
         worker::render(&request, &mut |_| ()).expect("rendered");
@@ -255,7 +254,7 @@ fn overlays_are_upright_and_in_place_in_a_rotated_video() {
         for codec in [EditCodec::H264, EditCodec::ProresLt] {
             let (file, _) = source.render(&with(codec, overlays.clone()), |task| {
                 task.logo = Some(png.clone());
-                task.values.insert("shot".to_owned(), "█".repeat(200));
+                task.spec.values.insert("shot".to_owned(), "█".repeat(200));
             });
             let frame = &frames(&file, 640, 360)[2];
             let at = |x: usize, y: usize| frame[y * 640 + x];

@@ -13,7 +13,7 @@ use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{SubclipTask, Task};
+use protocol::worker::{FileTask, Task};
 use testkit_base::samples;
 use worker::source::codec::VideoCodec;
 
@@ -22,6 +22,12 @@ use super::first_or_all;
 use super::probe::probe;
 use super::pull::pull_all;
 use super::render::difference;
+
+/// Checks that a source with `probe` has subclips in `mode`.
+pub(crate) fn offered(mode: Mode, probe: &Probe) -> Result<(), String> {
+    let output = protocol::file::Output::of_mode(mode);
+    worker::jobs::file::check(probe, &output).map_err(|error| error.to_string())
+}
 
 /// Cuts `frames` out of `source`. The file exists as long as the returned folder.
 pub(crate) fn cut(
@@ -32,7 +38,7 @@ pub(crate) fn cut(
 ) -> Result<(tempfile::TempDir, PathBuf), Failure> {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let size_bytes = source.metadata().expect("it is there").len();
-    let task = Task::Subclip(SubclipTask {
+    let task = Task::from(FileTask {
         size_bytes,
         ..samples::subclip_task(probe.clone(), frames, mode)
     });

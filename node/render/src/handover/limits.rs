@@ -26,7 +26,7 @@ impl Limits {
         let tracks = |count: usize, frames: u64| (count as u64).saturating_mul(frames + 2);
         let files = match task {
             // The samples and their index. Pool workers don't render the audio of a file.
-            task if task.is_file_piece() => 2,
+            Task::File(task) if task.is_piece() => 2,
             // Sprite sheets count as another track.
             Task::Ladder(task) => tracks(task.all().count() + 1, task.frames.len()),
             Task::Audio(task) => {

@@ -8,12 +8,14 @@ use node_base::runtime::now;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, ProxyId};
 use protocol::job::Unit;
+use protocol::worker::Task;
 use tracing::info;
 use uuid::Uuid;
 
-use super::step::{Context, Turn};
-use crate::local_workers::{Input, disk_failure, original_missing};
-use crate::task;
+use super::step::{Context, Turn, Work};
+use crate::local_workers::original_missing;
+use crate::process::disk_failure;
+use crate::task::{Resources, file};
 
 impl Context {
     /// Stores a pending item for each proxy that this node's uploads lack.
@@ -50,35 +52,23 @@ impl Context {
         mut proxy: PendingProxy,
         turn: Turn,
     ) -> Result<(), Failure> {
-        let (video, generation) = (proxy.video, proxy.generation);
-        let scratch = self.workers.folder.join(format!("{generation}-proxy"));
-        let render = async {
-            let footprint = self
-                .catalog
-                .read(|view| Footprint::of_proxy(view, generation));
-            let footprint = footprint.unwrap_or_else(Footprint::small);
-            let admission = self.admit(footprint, turn).await;
-            let (filename, task) = self.catalog.read(|view| {
-                let video = view.video(video).ok_or_else(original_missing)?;
-                let task = task::of_proxy(view, video, generation, &admission.resources())?;
-                Ok::<_, Failure>((video.filename.clone(), task))
-            })?;
-
-            let input = Input {
-                path: &self.original(Some(proxy.blob)).await?,
-                filename,
-                parts: None,
-            };
-            self.workers
-                .render(&input, &scratch, task, admission.budget())
-                .await
+        let (video, generation, unit) = (proxy.video, proxy.generation, Unit::Proxy);
+        let work = self.catalog.read(|view| {
+            Some(Work {
+                video,
+                generation,
+                unit,
+                blob: Some(proxy.blob),
+                filename: view.video(video)?.filename.clone(),
+                footprint: Footprint::of_proxy(view, generation)?,
+            })
+        });
+        let task = |resources: &Resources| {
+            let build = |view: &Catalog| file::task(view, generation, unit, resources);
+            self.catalog.read(build).map(Task::from)
         };
 
-        let rendered = Box::pin(render).await;
-        match self
-            .keep((video, generation, Unit::Proxy), scratch, rendered)
-            .await
-        {
+        match Box::pin(self.render(work.ok_or_else(original_missing)?, turn, &task)).await {
             Ok(totals) => {
                 info!(%video, %generation, "proxy rendered offline");
                 proxy.totals = Some(totals);

@@ -1,6 +1,6 @@
 //! Runs one step of an offline render, and records its result in the pending item.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use catalog::command::UnitTotals;
 use catalog::render::budget::{Footprint, Share};
@@ -14,15 +14,14 @@ use node_storage::renditions;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
-use protocol::media::manifest::Manifest;
-use protocol::worker::Urgency;
+use protocol::worker::{Task, Urgency};
 use tracing::{debug, info};
 
 use super::queue::Step;
-use crate::local_workers::{
-    Admission, Input, LocalWorkers, create_empty, disk_failure, original_missing,
-};
+use crate::local_workers::{Input, LocalWorkers, create_empty, original_missing};
 use crate::preview::uploading;
+use crate::process::disk_failure;
+use crate::task::Resources;
 use crate::{outbox, task};
 
 /// The handles that all steps share.
@@ -42,6 +41,16 @@ pub(super) struct Context {
 pub(super) struct Turn {
     pub share: Share,
     pub has_failed: bool,
+}
+
+/// A unit of a video or of a proxy, and the original that it reads.
+pub(super) struct Work {
+    pub video: VideoId,
+    pub generation: GenerationId,
+    pub unit: Unit,
+    pub blob: Option<BlobHash>,
+    pub filename: String,
+    pub footprint: Footprint,
 }
 
 impl Context {
@@ -95,7 +104,11 @@ impl Context {
 
     async fn probe(&self, file: &File) -> Result<(), Failure> {
         let path = self.original(file.blob).await?;
-        let input = input(file, &path);
+        let input = Input {
+            path: &path,
+            filename: file.filename.clone(),
+            parts: None,
+        };
         let probe = self.workers.probe(&input, self.keep_location).await?;
         let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
         let render = self
@@ -114,13 +127,25 @@ impl Context {
         unit: Unit,
         turn: Turn,
     ) -> Result<(), Failure> {
-        let scratch = self
-            .workers
-            .folder
-            .join(format!("{}-{unit}", render.generation));
-        let manifest = self.render(file, render, unit, turn, &scratch).await;
-        let kept = self.keep((file.video, render.generation, unit), scratch, manifest);
-        let totals = kept.await?;
+        let (generation, probe) = (render.generation(), &render.probe);
+        let work = Work {
+            video: file.video,
+            generation: render.generation,
+            unit,
+            blob: file.blob,
+            filename: file.filename.clone(),
+            footprint: Footprint::of_unit(&generation, unit, probe, file.size_bytes),
+        };
+        // As for an assigned job, so that segments can be cut from the piece after the sync.
+        let first = if probe.video.random_access {
+            Urgency::Prefetch
+        } else {
+            Urgency::Opening
+        };
+        let task =
+            |resources: &Resources| task::of_unit(probe, &generation, unit, first, resources);
+
+        let totals = Box::pin(self.render(work, turn, &task)).await?;
         self.update(file, |file| {
             if let Some(render) = &mut file.render {
                 render.finished.insert(unit, totals);
@@ -129,13 +154,40 @@ impl Context {
         .await
     }
 
-    /// Moves a verified result from `scratch` into the local renditions, durably.
-    pub(super) async fn keep(
+    /// Renders and verifies the `task` of `work`, unless it was rendered during the upload, and moves
+    /// the result into the local renditions, durably.
+    pub(super) async fn render(
         &self,
-        (video, generation, unit): (VideoId, GenerationId, Unit),
-        scratch: PathBuf,
-        rendered: Result<Manifest, Failure>,
+        work: Work,
+        turn: Turn,
+        task: &(dyn Fn(&Resources) -> Result<Task, Failure> + Sync),
     ) -> Result<UnitTotals, Failure> {
+        // A step that has failed gets fewer threads, in case it ran out of memory.
+        let footprint = work.footprint.after_crashes(turn.has_failed.into());
+        let admission = self.workers.admit(footprint, turn.share).await;
+        let task = task(&admission.resources())?;
+
+        let (video, generation, unit) = (work.video, work.generation, work.unit);
+        let scratch = self.workers.folder.join(format!("{generation}-{unit}"));
+        let rendered = async {
+            let (new, taken) = (scratch.clone(), scratch.clone());
+            let created = blocking(move || create_empty(&new)).await;
+            created.map_err(|error| disk_failure(&error))?;
+            if self.early.take(video, &task, &scratch).await {
+                return Ok(blocking(move || verify::unit(&taken, &task)).await?);
+            }
+
+            let input = Input {
+                path: &self.original(work.blob).await?,
+                filename: work.filename,
+                parts: None,
+            };
+            let budget = admission.budget();
+            self.workers.render(&input, &scratch, task, budget).await
+        };
+        let rendered = rendered.await;
+        drop(admission);
+
         let (folder, is_verified) = (self.renditions.folder(video, generation), rendered.is_ok());
         let stored = blocking(move || {
             let stored = is_verified.then(|| folder.add_unit(unit, &scratch));
@@ -149,50 +201,6 @@ impl Context {
         let totals = outbox::totals(&rendered?);
         stored.map_err(|error| disk_failure(&error))?;
         Ok(totals)
-    }
-
-    /// Renders and verifies `unit` in `scratch`, unless it was rendered during the upload.
-    async fn render(
-        &self,
-        file: &File,
-        render: &Render,
-        unit: Unit,
-        turn: Turn,
-        scratch: &Path,
-    ) -> Result<Manifest, Failure> {
-        let generation = render.generation();
-        let footprint = Footprint::of_unit(&generation, unit, &render.probe, file.size_bytes);
-        let admission = self.admit(footprint, turn).await;
-        // As for an assigned job, so that segments can be cut from the piece after the sync.
-        let first = if render.probe.video.random_access {
-            Urgency::Prefetch
-        } else {
-            Urgency::Opening
-        };
-        let task = task::of_unit(
-            &render.probe,
-            &generation,
-            unit,
-            first,
-            &admission.resources(),
-        )?;
-        let (new, taken) = (scratch.to_owned(), scratch.to_owned());
-        let created = blocking(move || create_empty(&new)).await;
-        created.map_err(|error| disk_failure(&error))?;
-        if self.early.take(file.video, &task, scratch).await {
-            return Ok(blocking(move || verify::unit(&taken, &task)).await?);
-        }
-        let path = self.original(file.blob).await?;
-        let input = input(file, &path);
-        self.workers
-            .render(&input, scratch, task, admission.budget())
-            .await
-    }
-
-    /// A step that has failed gets fewer threads, in case it ran out of memory.
-    pub(super) async fn admit(&self, footprint: Footprint, turn: Turn) -> Admission<'_> {
-        let footprint = footprint.after_crashes(turn.has_failed.into());
-        self.workers.admit(footprint, turn.share).await
     }
 
     async fn playlists(&self, file: &File, render: &Render) -> Result<(), Failure> {
@@ -209,7 +217,7 @@ impl Context {
         .await
     }
 
-    pub(super) async fn original(&self, hash: Option<BlobHash>) -> Result<PathBuf, Failure> {
+    async fn original(&self, hash: Option<BlobHash>) -> Result<PathBuf, Failure> {
         let store = self.originals.clone();
         let path = blocking(move || store.readable(&hash?)).await;
         // Workers run in a different working directory.
@@ -228,13 +236,5 @@ impl Context {
             .await
             .map(drop)
             .map_err(|error| disk_failure(&error))
-    }
-}
-
-fn input<'a>(file: &File, path: &'a Path) -> Input<'a> {
-    Input {
-        path,
-        filename: file.filename.clone(),
-        parts: None,
     }
 }

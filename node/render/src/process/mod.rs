@@ -20,6 +20,7 @@ mod pipes;
 mod reuse;
 mod spawner;
 mod starvation;
+mod supervisor;
 mod task_profile;
 
 use std::io;
@@ -57,6 +58,7 @@ use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 pub use self::parts::{Frames, Parts, Supplier};
 pub use self::reuse::Sharing;
 pub(crate) use self::starvation::is_cpu_busy;
+pub(crate) use self::supervisor::{Supervisor, disk_failure};
 pub use self::task_profile::{RunLimits, TimeLimits};
 
 /// The hidden subcommand that a worker is started with.

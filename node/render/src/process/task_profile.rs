@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use catalog::render::budget::Budget;
 use protocol::gpu::Api;
-use protocol::worker::{Request, Task, Urgency};
+use protocol::worker::{Request, Step, Task, Urgency};
 
 /// The pixels in a second of 1080p30.
 const HD_PIXELS_PER_S: u64 = 1920 * 1080 * 30;
@@ -61,9 +61,7 @@ impl TimeLimits {
             Task::Ladder(task) => task.probe.video.frame_rate.frame_to_ns(task.frames.len()),
             Task::Audio(task) => task.probe.video.duration_ns,
             Task::Subtitles(task) => task.probe.video.duration_ns,
-            // Frames before the in point may have to be decoded too, up to the whole source.
-            Task::Subclip(task) => task.probe.video.duration_ns,
-            // The same applies to a source without random access. A gap has no source.
+            // Frames before the range may have to be decoded too. A gap has no source.
             Task::StringoutPiece(task) => {
                 let own_ns = task.piece.format.rate.frame_to_ns(task.frames().end);
                 let source_ns = task.probe.as_ref().map_or(0, |it| it.video.duration_ns);
@@ -71,7 +69,7 @@ impl TimeLimits {
             }
             Task::StringoutAudio(task) => task.format.rate.frame_to_ns(task.frames),
             // One pass to encode, one to read the result back, and one for each audio track.
-            Task::Proxy(task) => {
+            Task::File(task) => {
                 let recorded = task.recording.as_ref();
                 let recorded = recorded.map_or(0, |recording| recording.probe.audio.len());
                 let passes = 2 + (task.probe.audio.len() + recorded) as u64;
@@ -135,13 +133,12 @@ pub(super) fn urgency(task: &Task) -> Urgency {
         Task::Audio(task) => task.urgency,
         Task::Inspect(_) => Urgency::Requested,
         // A piece fills a render slot, so it must not take the CPU from the other slots.
-        Task::Subclip(_) if task.is_file_piece() => Urgency::Background,
-        Task::Subclip(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => {
+        Task::File(task) if task.is_piece() || task.spec.is_proxy => Urgency::Background,
+        Task::File(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => {
             Urgency::Opening
         }
         Task::Stills(_)
         | Task::Subtitles(_)
-        | Task::Proxy(_)
         | Task::StringoutPiece(_)
         | Task::StringoutAudio(_)
         | Task::Speech(_)
@@ -167,7 +164,7 @@ pub(super) fn niceness(task: &Task, is_short: bool) -> i32 {
         (Urgency::Requested, _) => -10,
         (Urgency::Opening, _) => -6,
         (Urgency::Prefetch, _) => PREFETCH,
-        _ if task.is_join() => NEXT,
+        (_, Task::File(task)) if task.step == Step::Join => NEXT,
         (_, Task::Ladder(task)) if task.frames.start < u64::from(task.segment_frames) => NEXT,
         // Updates of a sequence that users are watching must not get the idle policy.
         (_, Task::Ladder(task)) if task.probe.sequence().is_some() => NEXT,

@@ -37,7 +37,7 @@ use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, End, Launcher, Mode, RunLimits, Supplier};
+use crate::process::{self, End, Mode, Supervisor, Supplier, disk_failure};
 use crate::speech_engine;
 use crate::speeds::Speeds;
 use crate::task::AttemptTask;
@@ -46,7 +46,7 @@ use crate::task::AttemptTask;
 #[derive(Debug)]
 pub(super) struct AttemptContext {
     pub(super) catalogue: raft::Handle,
-    pub(super) launcher: Launcher,
+    pub(super) supervisor: Supervisor,
     pub(super) outbox: Outbox,
     /// Set on a pool worker, whose results go to another node's outbox.
     pub(super) handover: Option<handover::Sender>,
@@ -55,10 +55,6 @@ pub(super) struct AttemptContext {
     pub(super) engine: speech_engine::Options,
     pub(super) speech_gpus: speech_engine::SharedGpuUse,
     pub(super) originals: blob::Fetcher,
-    /// Disk space to leave free.
-    pub(super) disk_reserve_bytes: u64,
-    /// Maximum time that a render can run without progress.
-    pub(super) stall: Duration,
     pub(super) keep_location: bool,
     pub(super) early: uploading::Handle,
     pub(super) so_far: rendering::Handle,
@@ -98,8 +94,6 @@ impl From<Failure> for StopReason {
     }
 }
 
-/// Interval for checking the free disk space while a worker writes.
-const DISK_CHECK: Duration = Duration::from_secs(5);
 /// How long a stopped attempt still waits for a receiver's reply. An accepted result ends the
 /// assignment, and the worker can see that before the reply arrives.
 const REPLY_GRACE: Duration = Duration::from_millis(250);
@@ -135,7 +129,7 @@ impl AttemptContext {
         let result = self.try_run(attempt, on_progress, stop).await;
         if result.is_err() {
             // A worker is kept before its result is verified.
-            self.launcher.discard_workers(attempt.video);
+            self.supervisor.launcher.discard_workers(attempt.video);
         }
         self.logs.log_line(
             job,
@@ -282,7 +276,7 @@ impl AttemptContext {
             Some(_) => "Fetching the required parts of the original while rendering.",
         };
         self.log_line(attempt.job, here);
-        self.check_space(attempt.budget.disk_bytes)?;
+        self.supervisor.check_space(attempt.budget.disk_bytes)?;
         let began = Instant::now();
         let produced = self.produce(attempt, parts.as_ref(), folder, on_progress, stop);
         let result = produced.await?;
@@ -456,7 +450,7 @@ impl AttemptContext {
             sent = sender.send(job, attempt.epoch, folder) => sent,
             () = stopped => return Err(StopReason::Stopped),
         };
-        match sent.map_err(|error| disk(&error))? {
+        match sent.map_err(|error| disk_failure(&error))? {
             handover::Outcome::Accepted(receiver) => {
                 self.log_line(job, &format!("Node {receiver} accepted the result."));
                 Ok(())
@@ -485,16 +479,15 @@ impl AttemptContext {
                 recording.parts.push(self.path_of(*part).await?);
             }
         }
-        if let (Task::Proxy(task), Some(settings)) = (&mut task, &attempt.subtitles) {
-            let cues = Box::pin(self.subtitles(attempt.video, settings));
-            let cues = stop.run_until_cancelled(cues).await;
-            task.subtitles = cues.ok_or(StopReason::Stopped)??;
+        if let Task::File(task) = &mut task {
+            let cues = stop.run_until_cancelled(Box::pin(self.subtitles(task)));
+            task.subtitles = cues.await.ok_or(StopReason::Stopped)??;
         }
         let mut fetched = Progress::default();
-        if let Some(pieces) = &attempt.pieces {
+        if let (Some(pieces), Task::File(task)) = (&attempt.pieces, &task) {
             let join = Join {
                 attempt,
-                task: &task,
+                fingerprint: task.spec.hash(),
                 pieces,
                 folder,
             };
@@ -544,8 +537,6 @@ impl AttemptContext {
             task,
             gpu: attempt.gpu.clone(),
         };
-        let limits = RunLimits::of(&attempt.task, budget, self.stall);
-        let stop_worker = stop.child_token();
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
         self.logs.log_line(job, "Starting a render process.");
@@ -557,18 +548,9 @@ impl AttemptContext {
                 None => Mode::Alone(None),
             },
         };
-        let run =
-            self.launcher
-                .run_in(&request, mode, limits, on_progress, on_stderr, &stop_worker);
-        tokio::pin!(run);
-        let end = tokio::select! {
-            end = &mut run => end,
-            failure = self.disk_fills_up() => {
-                stop_worker.cancel();
-                run.await;
-                return Err(failure.into());
-            }
-        };
+        let supervisor = &self.supervisor;
+        let run = supervisor.run(&request, mode, budget, on_progress, on_stderr, stop);
+        let end = run.await;
         if let Some(reason) = frames.as_ref().and_then(FetchedFrames::take_error)
             && !matches!(end, End::Done(_))
         {
@@ -595,30 +577,6 @@ impl AttemptContext {
         // Stop without failing the job if the original is gone: a file on external storage may have
         // just been moved or changed.
         absolute(&path.ok_or(StopReason::Stopped)?)
-    }
-
-    /// Returns once the free disk space drops below the reserve.
-    async fn disk_fills_up(&self) -> Failure {
-        loop {
-            tokio::time::sleep(DISK_CHECK).await;
-            if let Err(failure) = self.check_space(0) {
-                return failure;
-            }
-        }
-    }
-
-    fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
-        let free_bytes = self.outbox.free_bytes().map_err(|error| disk(&error))?;
-        let required_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
-        if free_bytes >= required_bytes {
-            return Ok(());
-        }
-        let message = format!(
-            "The node does not have enough disk space to render: {} MiB free, {} MiB needed.",
-            free_bytes >> 20,
-            required_bytes >> 20,
-        );
-        Err(resource(FailureCode::DiskFull, &message, ""))
     }
 }
 
@@ -659,7 +617,7 @@ pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, Failure> {
     match try_blocking(work).await {
-        Ok(result) => result.map_err(|error| disk(&error)),
+        Ok(result) => result.map_err(|error| disk_failure(&error)),
         Err(error) => Err(Failure::new(
             FailureClass::Internal,
             FailureCode::RunnerPanicked,
@@ -672,11 +630,6 @@ pub(super) async fn blocking<T: Send + 'static>(
 fn not_started(error: &process::Error) -> Failure {
     let message = "The node could not start a worker. See the node's log for details.";
     resource(FailureCode::WorkerNotStarted, message, &error.to_string())
-}
-
-fn disk(error: &io::Error) -> Failure {
-    let message = "A disk error occurred on the node. See the node's log for details.";
-    resource(FailureCode::DiskFailed, message, &error.to_string())
 }
 
 pub(super) fn resource(code: FailureCode, message: &str, detail: &str) -> Failure {

@@ -18,11 +18,11 @@ use protocol::failure::{Failure, FailureCode};
 use protocol::id::BlobHash;
 use protocol::job::{Progress, Unit};
 use protocol::media::manifest::{Manifest, Object};
-use protocol::worker::Task;
-use protocol::worker::pieces::{FOLDER, Fingerprints, MANIFESTS_FILE, VIDEO_FILE};
+use protocol::worker::FileTask;
 
 use super::attempt::{AttemptContext, StopReason, blocking, resource};
 use crate::task::AttemptTask;
+use crate::task::file::one_job;
 
 /// Number of pieces that are read concurrently.
 const READS_AT_ONCE: usize = 4;
@@ -32,8 +32,8 @@ const WRITTEN_BYTES: usize = 4 << 20;
 /// An attempt that joins `pieces`.
 pub(super) struct Join<'a> {
     pub(super) attempt: &'a AttemptTask,
-    /// The attempt's task, with its subtitles.
-    pub(super) task: &'a Task,
+    /// The fingerprint that every piece must have.
+    pub(super) fingerprint: BlobHash,
     pub(super) pieces: &'a Generation,
     pub(super) folder: &'a Path,
 }
@@ -48,8 +48,6 @@ enum Error {
     Manifest(#[from] manifest::Error),
     #[error("{0} does not match its hash")]
     Hash(String),
-    #[error("the video's settings have changed since it was rendered")]
-    Outdated,
     #[error("{}", .0.message)]
     Disk(Failure),
 }
@@ -66,8 +64,8 @@ pub(super) fn after_fetch(fetched: Progress, progress: Progress) -> Progress {
 }
 
 impl AttemptContext {
-    /// Fetches and verifies all pieces, and reports their bytes. Those that are missing, damaged or
-    /// outdated are rendered again, which ends the attempt.
+    /// Fetches and verifies all pieces, and reports their bytes. Those that are missing or damaged
+    /// are rendered again, which ends the attempt.
     pub(super) async fn fetch_pieces(
         &self,
         join: Join<'_>,
@@ -79,7 +77,6 @@ impl AttemptContext {
         let reader = Reader {
             origin: origin.ok_or_else(|| unreadable("this node has no origin"))?,
             pieces: join.pieces,
-            fingerprints: join.task.fingerprints(&join.attempt.filename),
         };
         // The audio goes last.
         let mut units: Vec<Unit> = join.pieces.file_units().collect();
@@ -88,14 +85,18 @@ impl AttemptContext {
         let reads = stream::iter(units.clone()).map(|unit| reader.manifest(unit));
         let results = reads.buffered(READS_AT_ONCE).collect().await;
         let manifests = self.unless_lost(&join, &reader, &units, results).await?;
+        let mut pieces = manifests.iter().filter_map(|it| it.piece.as_ref());
+        if pieces.any(|piece| piece.fingerprint != join.fingerprint) {
+            return Err(one_job("another release has rendered some of its pieces").into());
+        }
         verify::seams(&manifests)?;
 
-        let folder = join.folder.join(FOLDER);
+        let folder = join.folder.join(FileTask::PIECES_FOLDER);
         let results = reader.fetch_all(&manifests, &folder, report).await?;
         self.unless_lost(&join, &reader, &units, results).await?;
 
         let text = serde_json::json!(manifests).to_string();
-        Ok(blocking(move || std::fs::write(folder.join(MANIFESTS_FILE), text)).await?)
+        Ok(blocking(move || std::fs::write(folder.join(FileTask::MANIFESTS_FILE), text)).await?)
     }
 
     /// Returns the result for each of `units` if all are there, and otherwise reports the lost ones.
@@ -138,23 +139,13 @@ impl AttemptContext {
 struct Reader<'a> {
     origin: &'a Origin,
     pieces: &'a Generation,
-    fingerprints: Fingerprints,
 }
 
 impl Reader<'_> {
     async fn manifest(&self, unit: Unit) -> Result<Manifest, Error> {
         let key = key_of(self.pieces, &names::unit_manifest(unit));
         let bytes = self.origin.get(&key, manifest::BYTES_MAX).await?;
-        let manifest = manifest::parse(unit, &bytes)?;
-
-        let expected = match unit {
-            Unit::FileAudio => self.fingerprints.audio,
-            _ => self.fingerprints.video,
-        };
-        match &manifest.piece {
-            Some(piece) if piece.fingerprint == expected => Ok(manifest),
-            _ => Err(Error::Outdated),
-        }
+        Ok(manifest::parse(unit, &bytes)?)
     }
 
     /// Writes the files of `manifests` into `folder`, and returns the result for each manifest.
@@ -164,7 +155,7 @@ impl Reader<'_> {
         folder: &Path,
         report: &mut impl FnMut(Progress),
     ) -> Result<Vec<Result<(), Error>>, Failure> {
-        let video = create(folder, VIDEO_FILE).await?;
+        let video = create(folder, FileTask::VIDEO_FILE).await?;
         let mut offsets = vec![0];
         for piece in manifests.iter().filter_map(|it| it.piece.as_ref()) {
             let size_bytes: u64 = piece.samples.iter().map(|it| it.size_bytes).sum();
@@ -249,10 +240,9 @@ impl Reader<'_> {
     /// Whether rendering the piece again helps, unlike while the origin is down or unmounted.
     fn is_lost(&self, error: &Error) -> bool {
         match error {
-            Error::Origin(origin::Error::TooLarge { .. })
-            | Error::Manifest(_)
-            | Error::Hash(_)
-            | Error::Outdated => true,
+            Error::Origin(origin::Error::TooLarge { .. }) | Error::Manifest(_) | Error::Hash(_) => {
+                true
+            }
             Error::Origin(error) => error.is_not_found() && self.origin.read_problem().is_none(),
             Error::Interrupted(_) | Error::Disk(_) => false,
         }

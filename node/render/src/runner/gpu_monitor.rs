@@ -35,7 +35,7 @@ impl Service {
         if self.paused_since.is_none() && pool.begin_trial(now_ms) {
             let context = Arc::clone(&self.context);
             self.trials
-                .spawn(async move { Hardware::test(&context.launcher, true).await });
+                .spawn(async move { Hardware::test(&context.supervisor.launcher, true).await });
         }
         drop(pool);
         self.publish_status();

@@ -20,7 +20,8 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::fetched_frames::FetchedFrames;
-use crate::local_workers::{create_empty, disk_failure};
+use crate::local_workers::create_empty;
+use crate::process::disk_failure;
 use crate::process::{self, End, Launcher, Supplier, TimeLimits};
 use crate::task::SequenceInput;
 

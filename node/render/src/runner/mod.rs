@@ -65,7 +65,7 @@ use self::shared_decode::SharedDecodes;
 use super::gpu::pool::{Pool, Sizing};
 use super::job_log::Logs;
 use super::outbox::Outbox;
-use super::process::{self, Launcher};
+use super::process::{self, Supervisor};
 use super::task::{AttemptTask, Resources};
 use crate::allocator::{Allocator, Grant};
 use crate::preview::rendering;
@@ -242,7 +242,7 @@ impl Service {
         })?;
         let context = AttemptContext {
             catalogue: catalogue.clone(),
-            launcher: Launcher::new(options.process.clone())?,
+            supervisor: Supervisor::new(&options, outbox.scratch.clone())?,
             outbox,
             handover: options.handover.clone(),
             origin: options.origin.clone(),
@@ -253,8 +253,6 @@ impl Service {
                 hardware: options.hardware,
             },
             originals,
-            disk_reserve_bytes: options.disk_reserve_bytes,
-            stall: options.stall,
             keep_location: options.keep_location,
             early: options.early.clone(),
             so_far: options.so_far.clone(),
@@ -422,7 +420,7 @@ impl Service {
             self.sandbox = preflight.sandbox;
             preflight.hardware
         } else {
-            let launcher = &self.context.launcher;
+            let launcher = &self.context.supervisor.launcher;
             self.sandbox = launcher.level().await?.to_string();
             Hardware::test(launcher, self.options.hardware).await?
         };
@@ -508,7 +506,7 @@ impl Service {
                 encoder: self.encoder,
                 budget: grant.budget,
             };
-            let task = AttemptTask::new(catalog, record, &resources);
+            let task = AttemptTask::to_run(catalog, record, &resources);
             let task = task.map(|task| AttemptTask { processor, ..task });
             let on_gpu = processor == Some(Processor::Gpu);
             let piece = catalog.piece_shared_with(record).map(|piece| piece.id);
@@ -645,7 +643,7 @@ impl Service {
     /// Keeps the fork server running, once the node knows that it can render.
     fn stand_by(&self) {
         if self.trials.is_empty() && self.encoder.is_some() {
-            self.context.launcher.stand_by();
+            self.context.supervisor.launcher.stand_by();
         }
     }
 

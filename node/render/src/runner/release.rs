@@ -37,7 +37,7 @@ impl Service {
         }
         let Some(why) = why else {
             if self.paused_since.take().is_some() {
-                self.context.launcher.hold(false);
+                self.context.supervisor.launcher.hold(false);
                 self.log_to_all("Resumed.");
             }
             return;
@@ -47,7 +47,7 @@ impl Service {
         match self.options.yields {
             YieldPolicy::Finished => {}
             YieldPolicy::Paused if since.elapsed() < PAUSED_MAX => {
-                self.context.launcher.hold(true);
+                self.context.supervisor.launcher.hold(true);
                 if is_new {
                     self.log_to_all(match why {
                         PauseReason::InUse => "Paused while this machine is in use.",

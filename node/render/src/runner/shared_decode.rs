@@ -11,7 +11,7 @@ use catalog::render::budget::Budget;
 use parking_lot::Mutex;
 use protocol::id::JobId;
 use protocol::job::Progress;
-use protocol::worker::{LadderTask, ProxyTask, Task};
+use protocol::worker::{FileTask, LadderTask, Task};
 use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};
 
@@ -31,7 +31,7 @@ struct Ends {
 /// The piece's end: the proxy to encode. Dropping it releases the companion.
 #[derive(Debug)]
 pub(super) struct Order {
-    task: ProxyTask,
+    task: FileTask,
     pub(super) budget: Budget,
     result: mpsc::Sender<TempDir>,
     progress: watch::Sender<Progress>,
@@ -47,10 +47,13 @@ pub(super) struct Receipt {
 impl SharedDecodes {
     /// Pairs `companion` with the job `piece`, which must not have started yet.
     pub(super) fn connect(&self, piece: JobId, companion: &AttemptTask) {
-        let needs_other_inputs = !companion.recording.is_empty() || companion.subtitles.is_some();
-        let (Task::Proxy(task), false) = (&companion.task, needs_other_inputs) else {
+        let Task::File(task) = &companion.task else {
             return;
         };
+        // The piece's attempt doesn't fetch these inputs.
+        if task.recording.is_some() || task.spec.transcript.is_some() {
+            return;
+        }
 
         let (result, progress) = (mpsc::channel(1), watch::channel(Progress::default()));
         let order = Order {
@@ -94,7 +97,7 @@ impl SharedDecodes {
 impl Order {
     /// Adds the proxy to `ladder`, with the ladder's threads.
     pub(super) fn add_to(&self, ladder: &mut LadderTask) {
-        ladder.proxy = Some(Box::new(ProxyTask {
+        ladder.proxy = Some(Box::new(FileTask {
             threads: ladder.threads,
             ..self.task.clone()
         }));

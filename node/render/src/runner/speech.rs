@@ -91,7 +91,7 @@ impl AttemptContext {
             let logs = self.logs.clone();
             let log = move |text: &str| logs.log_line(job, text);
             let (end, used_gpu) = run
-                .finish(&self.launcher, &mut on_progress, log, stop)
+                .finish(&self.supervisor.launcher, &mut on_progress, log, stop)
                 .await;
 
             let result = match end {

@@ -1,11 +1,11 @@
-//! Reads the cues that are burned into a proxy.
+//! Reads the cues that are burned into a file.
 
 use catalog::transcript::is_same_language;
 use node_transcripts::Error;
 use protocol::failure::{Failure, FailureClass, FailureCode};
-use protocol::id::VideoId;
-use protocol::preset::overlays::SubtitleBurnIn;
+use protocol::preset::Preset;
 use protocol::transcript::Cue;
+use protocol::worker::{FileTask, Step};
 
 use super::attempt::AttemptContext;
 
@@ -16,13 +16,16 @@ const CUES_MAX_BYTES: usize = 1 << 20;
 const CUE_BYTES: usize = 32;
 
 impl AttemptContext {
-    /// The cues of the video's default transcript. There are none if it has been removed since the
-    /// proxy was queued, which has already outdated the proxy.
-    pub(super) async fn subtitles(
-        &self,
-        video: VideoId,
-        settings: &SubtitleBurnIn,
-    ) -> Result<Vec<Cue>, Failure> {
+    /// The cues that `task` burns in: those of the video's default transcript. There are none if it has
+    /// just been removed, which has already outdated the file.
+    pub(super) async fn subtitles(&self, task: &FileTask) -> Result<Vec<Cue>, Failure> {
+        let draws =
+            task.spec.transcript.is_some() && !matches!(task.step, Step::Audio | Step::Join);
+        let Some(settings) = task.preset().and_then(Preset::subtitles).filter(|_| draws) else {
+            return Ok(Vec::new());
+        };
+        let video = task.spec.video;
+
         let Some(transcripts) = &self.transcripts else {
             let reason = "this node has no access to transcripts";
             return Err(unreadable(FailureClass::Resource, reason));

@@ -1,5 +1,4 @@
-//! Pure: builds the tasks that write one file: a subclip, a pulled file or a proxy, or a piece
-//! of one.
+//! Pure: builds the task that renders a file, or a piece of one, from the file's specification.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,191 +7,109 @@
 )]
 
 use catalog::Catalog;
-use catalog::library::video::Video;
-use catalog::render::generation::Generation;
+use catalog::render::job::Job;
 use media::interchange::reel;
-use protocol::failure::Failure;
+use protocol::failure::{Failure, FailureClass, FailureCode};
+use protocol::file::{CopyMode, LutSource, Output, Spec};
 use protocol::id::GenerationId;
 use protocol::job::Unit;
-use protocol::media::probe::Probe;
 use protocol::preset::{Lut, Preset};
-use protocol::subclip::{Clock, Mode};
-use protocol::worker::{FileStep, ProxyTask, Recording, SubclipOutput, SubclipTask, Task};
+use protocol::worker::{FileTask, Step};
 
-use super::{Resources, missing, no_encoder};
+use super::{Resources, missing, no_encoder, recording};
 use crate::colour_transform;
 
-/// Builds the task for the file of a subclip, or for a pulled file.
-pub(super) fn subclip(
+/// Builds the task for `unit` of `generation`, which is a file or has the pieces of one.
+pub(crate) fn task(
     catalog: &Catalog,
-    video: &Video,
-    generation: &Generation,
-    resources: &Resources,
-) -> Result<Task, Failure> {
-    let keeps_metadata = generation.counts_as_original && catalog.level().copies_metadata();
-    let mut probe = probe_of(video)?.clone();
-    // The reel is in the timecode track, which stores the nominal frame rate in one byte.
-    let rate = Clock::of(&probe).map(|clock| clock.start().counting().per_second());
-    if keeps_metadata && probe.reel.is_none() && rate.is_some_and(|rate| rate <= 255) {
-        probe.reel = Some(reel::for_copy(&video.filename)).filter(|reel| !reel.is_empty());
-    }
-
-    let frames = generation.pieces.first();
-    let frames = *frames.ok_or_else(|| missing("its range"))?;
-    let preset = catalog.preset_of_generation(generation.id);
-    let subclip = catalog.subclip_of_generation(generation.id);
-    let is_pull = generation.pull.is_some();
-    let is_join = catalog.pieces_of(generation.id).is_some();
-
-    let (output, mode) = if let Some(preset) = preset {
-        let mut task = with_preset(catalog, video, preset, is_join, resources)?;
-        task.probe.reel.clone_from(&probe.reel);
-        (SubclipOutput::Preset(Box::new(task)), Mode::Encode)
-    } else if is_join {
-        (SubclipOutput::Joined, Mode::Encode)
-    } else if is_pull {
-        (SubclipOutput::Pull, Mode::Instant)
-    } else if subclip.is_some_and(|it| it.has_original_quality()) {
-        (SubclipOutput::Original, Mode::Smart)
-    } else {
-        (SubclipOutput::ByMode, mode_of(catalog, video, generation)?)
-    };
-    let encoder = match (&output, mode) {
-        (SubclipOutput::Preset(_), _) | (_, Mode::Instant) => None,
-        _ => Some(resources.encoder.ok_or_else(no_encoder)?),
-    };
-
-    // A timeline conforms to a pulled file only if that has the original's audio tracks.
-    let has_synced_audio = !is_pull || preset.is_some_and(|preset| preset.synced_audio);
-    Ok(Task::Subclip(SubclipTask {
-        probe,
-        recording: recording(catalog, video).filter(|_| has_synced_audio),
-        size_bytes: match video.sequence() {
-            Some(_) => video.media_bytes(),
-            None => catalog.size_of_sources(video),
-        },
-        frames,
-        mode,
-        output,
-        encoder,
-        threads: resources.budget.threads,
-        keeps_metadata,
-    }))
-}
-
-pub(crate) fn proxy(
-    catalog: &Catalog,
-    video: &Video,
     generation: GenerationId,
-    resources: &Resources,
-) -> Result<Task, Failure> {
-    let proxy = catalog
-        .proxy_of_generation(generation)
-        .ok_or_else(|| missing("its proxy"))?;
-
-    let is_join = catalog.pieces_of(generation).is_some();
-    let mut task = with_preset(catalog, video, &proxy.preset, is_join, resources)?;
-    task.values.clone_from(&proxy.values);
-    if let Some(hash) = proxy.preset.logo_image() {
-        let png = catalog.logo(hash).ok_or_else(|| missing("its logo"))?;
-        task.logo = Some(png.to_vec());
-    }
-    if proxy.preset.synced_audio {
-        task.recording = recording(catalog, video);
-    }
-    Ok(Task::Proxy(Box::new(task)))
-}
-
-/// Builds the task for `unit` of the `pieces` of a file, from that of the file's own job.
-pub(super) fn piece(
-    catalog: &Catalog,
-    video: &Video,
-    pieces: &Generation,
     unit: Unit,
     resources: &Resources,
-) -> Result<Task, Failure> {
-    let file = catalog.generation(catalog.file_of(pieces.id));
-    let file = file.ok_or_else(|| missing("its file"))?;
-    let frames = match unit {
-        Unit::FilePiece(number) => pieces.pieces.get(number as usize),
-        _ => pieces.audio.first(),
-    };
-    let frames = *frames.ok_or_else(|| missing("its piece"))?;
+) -> Result<FileTask, Failure> {
+    let spec = catalog.spec_of(generation);
+    let spec = spec.ok_or_else(|| missing("its file"))?.into_owned();
+    let video = catalog.video(spec.video);
+    let video = video.ok_or_else(|| missing("its video"))?;
+    let probe = video.probe.as_deref();
+    let probe = probe.ok_or_else(|| missing("its probe result"))?;
 
-    let whole = if catalog.proxy_of_generation(file.id).is_some() {
-        proxy(catalog, video, file.id, resources)?
-    } else {
-        subclip(catalog, video, file, resources)?
-    };
-    let Some(encoding) = whole.encoding() else {
-        let Task::Subclip(task) = whole else {
-            return Err(missing("its subclip"));
-        };
-        return Ok(Task::Subclip(SubclipTask {
-            recording: None,
-            frames,
-            output: SubclipOutput::Piece,
-            ..task
-        }));
-    };
-
-    let (step, recording) = match unit {
-        Unit::FilePiece(_) => (FileStep::Video(frames), None),
-        _ => (FileStep::Audio(frames), whole.recording().cloned()),
-    };
-    Ok(Task::Proxy(Box::new(ProxyTask {
-        step,
-        recording: recording.map(Box::new),
-        ..encoding.clone()
-    })))
-}
-
-/// The mode in which the subclip of `generation` is rendered.
-fn mode_of(catalog: &Catalog, video: &Video, generation: &Generation) -> Result<Mode, Failure> {
-    let subclip = catalog
-        .subclip_of_generation(generation.id)
-        .ok_or_else(|| missing("its subclip"))?;
-    worker::jobs::subclip::pipeline::offered(subclip.mode, probe_of(video)?)?;
-
-    // Image files have no video stream that could be copied.
-    Ok(video.sequence().map_or(subclip.mode, |_| Mode::Encode))
-}
-
-/// The task that encodes `video` with `preset`, its LUT and the video's grade, or that joins such pieces.
-fn with_preset(
-    catalog: &Catalog,
-    video: &Video,
-    preset: &Preset,
-    is_join: bool,
-    resources: &Resources,
-) -> Result<ProxyTask, Failure> {
-    let mut preset = preset.clone();
-    let lut = match preset.lut {
-        Some(lut) => Some(catalog.lut(lut).ok_or_else(|| missing("its LUT"))?.as_ref()),
-        None if preset.colour_transform => colour_transform::of_video(catalog, video),
-        None => None,
-    };
-    preset.lut = lut.map(Lut::hash);
-
-    let mut task = worker::jobs::proxy::pipeline::task(
-        probe_of(video)?,
-        &preset,
-        lut,
-        resources.budget.threads,
-    )?;
-    task.grade = video.grade_before_lut();
-    if is_join {
-        (task.step, task.encodes_repeats) = (FileStep::Join, true);
+    worker::jobs::file::check(probe, &spec.output)?;
+    if let Output::H264 | Output::Copy(CopyMode::Smart | CopyMode::Original) = spec.output {
+        resources.encoder.ok_or_else(no_encoder)?;
     }
-    task.encodes_repeats |= preset.burn_in.timecode && task.probe.video.variable_frame_rate;
+
+    let size_bytes = match video.sequence() {
+        Some(_) => video.media_bytes(),
+        None => catalog.size_of_sources(video),
+    };
+    let logo = spec.preset().and_then(Preset::logo_image);
+    let logo = logo.map(|hash| catalog.logo(hash).ok_or_else(|| missing("its logo")));
+    let step = step(catalog, generation, unit)?;
+    let synced = spec.audio.recording.first();
+    let synced = synced.filter(|_| !matches!(step, Step::Video(_)));
+    let synced = synced.map(|id| recording(catalog, *id, spec.audio.start_ns));
+
+    let mut task = FileTask {
+        lut: lut(catalog, &spec)?,
+        logo: logo.transpose()?.map(|png| png.to_vec()),
+        recording: synced.transpose()?,
+        step,
+        threads: resources.budget.threads,
+        ..FileTask::new(spec, probe.clone(), size_bytes)
+    };
+
+    // The reel is in the timecode track.
+    if task.spec.keeps_metadata && task.probe.reel.is_none() && task.start_timecode().is_some() {
+        let reel = task.spec.name.as_deref().map(reel::for_copy);
+        task.probe.reel = reel.filter(|reel| !reel.is_empty());
+    }
     Ok(task)
 }
 
-fn probe_of(video: &Video) -> Result<&Probe, Failure> {
-    let probe = video.probe.as_deref();
-    probe.ok_or_else(|| missing("its probe result"))
+/// Checks that this node can run `task`, which was built for `job`.
+pub(super) fn check_runnable(catalog: &Catalog, job: &Job, task: &FileTask) -> Result<(), Failure> {
+    if !catalog.has_inputs_of(job) {
+        return Err(Failure::new(
+            FailureClass::Resource,
+            FailureCode::JobIncomplete,
+            "The job cannot run because its video has changed since the file was requested.",
+            "",
+        ));
+    }
+
+    // Such a node gives its pieces other pixels, and would request ours again until its join fails.
+    if task.step != Step::Whole && !catalog.level().stores_specs() {
+        return Err(one_job(
+            "the cluster can have nodes of the previous release",
+        ));
+    }
+    Ok(())
 }
 
-fn recording(catalog: &Catalog, video: &Video) -> Option<Box<Recording>> {
-    super::recording(catalog, video).map(|(_, recording)| Box::new(recording))
+/// The failure that makes the catalogue discard the pieces of a file, and render it as one job.
+pub(crate) fn one_job(reason: &str) -> Failure {
+    let message = format!("The file is rendered as one job, because {reason}.");
+    Failure::new(FailureClass::Input, FailureCode::IndexMismatch, message, "")
+}
+
+fn step(catalog: &Catalog, generation: GenerationId, unit: Unit) -> Result<Step, Failure> {
+    Ok(match unit {
+        Unit::FilePiece(number) => {
+            let pieces = catalog.generation(generation);
+            let frames = pieces.and_then(|it| it.pieces.get(number as usize));
+            Step::Video(*frames.ok_or_else(|| missing("its piece"))?)
+        }
+        Unit::FileAudio => Step::Audio,
+        _ if catalog.pieces_of(generation).is_some() => Step::Join,
+        _ => Step::Whole,
+    })
+}
+
+fn lut(catalog: &Catalog, spec: &Spec) -> Result<Option<Lut>, Failure> {
+    let lut = match &spec.lut {
+        Some(LutSource::Uploaded(hash)) => catalog.lut(*hash).map(AsRef::as_ref),
+        Some(LutSource::Curve(name)) => colour_transform::of_curve(name),
+        None => return Ok(spec.grade.map(|_| Lut::identity())),
+    };
+    lut.cloned().map(Some).ok_or_else(|| missing("its LUT"))
 }

@@ -6,7 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
-mod file;
+pub(crate) mod file;
 mod speech;
 mod stringout;
 
@@ -31,13 +31,11 @@ use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Lut;
-use protocol::preset::overlays::SubtitleBurnIn;
 use protocol::sequence::colour::View;
 use protocol::worker::{
-    AudioTask, Encoder, FileStep, LadderTask, Recording, StillsTask, SubtitlesTask, Task, Urgency,
+    AudioTask, Encoder, LadderTask, Recording, Step, StillsTask, SubtitlesTask, Task, Urgency,
 };
 
-pub(crate) use self::file::proxy as of_proxy;
 use super::outbox::Durability;
 
 /// Widths of the posters in pixels.
@@ -110,8 +108,6 @@ pub struct AttemptTask {
     pub audio_inputs: Vec<AudioInput>,
     /// The pieces to join, if the file is rendered in pieces.
     pub pieces: Option<Arc<Generation>>,
-    /// Set if a transcript is burned in. Its cues are added to the task once they are read.
-    pub subtitles: Option<SubtitleBurnIn>,
     pub task: Task,
     pub budget: Budget,
     /// Where the scheduler placed it; `None` leaves the choice to this node.
@@ -153,15 +149,13 @@ impl AttemptTask {
                     .generation(generation)
                     .ok_or_else(|| missing("its generation"))?;
                 let task = match (unit, record.on_demand()) {
-                    (Unit::Subclip, _) => match content {
-                        Some(content) => {
-                            stringout::task(catalog, video, record, content, resources)?
+                    (Unit::Subclip | Unit::Proxy | Unit::FilePiece(_) | Unit::FileAudio, _) => {
+                        match content {
+                            Some(content) => {
+                                stringout::task(catalog, video, record, content, resources)?
+                            }
+                            None => file::task(catalog, generation, unit, resources)?.into(),
                         }
-                        None => file::subclip(catalog, video, record, resources)?,
-                    },
-                    (Unit::Proxy, _) => file::proxy(catalog, video, generation, resources)?,
-                    (Unit::FilePiece(_) | Unit::FileAudio, _) => {
-                        file::piece(catalog, video, record, unit, resources)?
                     }
                     (Unit::Speech(number), _) => {
                         speech::task(catalog, video, record, number, resources)?
@@ -174,7 +168,11 @@ impl AttemptTask {
                 (Some((generation, unit)), task)
             }
         };
-        let recording = task.recording().and_then(|_| recording(catalog, video));
+        let recording = task.recording().and_then(|_| match &task {
+            Task::File(task) => task.spec.audio.recording.first().copied(),
+            _ => Some(catalog.active_recording(video.id)?.recording),
+        });
+        let recording = recording.map(|id| files_of_recording(catalog, id));
         let sequence = video
             .sequence()
             .filter(|_| content.is_none_or(Content::reads_original))
@@ -188,16 +186,12 @@ impl AttemptTask {
             filename: video.filename.clone(),
             originals,
             sequence: sequence.transpose()?,
-            recording: recording.map(|(files, _)| files).unwrap_or_default(),
+            recording: recording.transpose()?.unwrap_or_default(),
             audio_inputs: match content {
                 Some(Content::Audio(audio)) => audio.inputs.clone(),
                 _ => Vec::new(),
             },
             pieces: unit.and_then(|(file, _)| catalog.pieces_of(file)).cloned(),
-            subtitles: catalog
-                .proxy_of_job(job)
-                .filter(|proxy| proxy.has_subtitles())
-                .and_then(|proxy| proxy.preset.subtitles().cloned()),
             task,
             budget: resources.budget,
             processor: job.processor(),
@@ -209,15 +203,23 @@ impl AttemptTask {
         })
     }
 
+    /// Like [`Self::new`], for a job that this node runs itself instead of receiving its result.
+    pub(crate) fn to_run(
+        catalog: &Catalog,
+        job: &Job,
+        resources: &Resources,
+    ) -> Result<Self, Failure> {
+        let attempt = Self::new(catalog, job, resources)?;
+        if let Task::File(task) = &attempt.task {
+            file::check_runnable(catalog, job, task)?;
+        }
+        Ok(attempt)
+    }
+
     /// Whether the worker reads only part of the video, seeking by the container's index.
     pub fn reads_a_part(&self) -> bool {
         let has_audio_in_parts = |probe: &Probe| {
             matches!(probe.container.as_str(), "wav" | "aiff") || probe.is_read_in_parts()
-        };
-        let has_frames_in_parts = |probe: &Probe, frames: FrameRange| {
-            probe.video.random_access
-                && probe.is_read_in_parts()
-                && frames.len() < probe.video.frames
         };
         match &self.task {
             Task::Ladder(task) => {
@@ -231,14 +233,11 @@ impl AttemptTask {
             }
             Task::Speech(task) => has_audio_in_parts(&task.probe),
             // A join with a preset reads nothing of the original.
-            task if task.is_join() && task.encoding().is_some() => true,
-            Task::Subclip(task) => has_frames_in_parts(&task.probe, task.frames),
-            Task::Proxy(task) => match task.step {
-                FileStep::Video(frames) | FileStep::Audio(frames) => {
-                    has_frames_in_parts(&task.probe, frames)
-                }
-                FileStep::Whole | FileStep::Join => false,
-            },
+            Task::File(task) if task.step == Step::Join && task.preset().is_some() => true,
+            Task::File(task) => {
+                let probe = &task.probe;
+                probe.video.random_access && probe.is_read_in_parts() && !task.has_all_frames()
+            }
             // The probe's scan has a time limit, which a chunk could exceed on a slow link.
             Task::Probe => self.is_original_nearby && self.is_large() && self.has_indexed_name(),
             Task::Stills(task) => {
@@ -327,9 +326,9 @@ pub(super) fn of_unit(
             ladder(probe, generation, number, first, resources).map(Task::Ladder)
         }
         Unit::Audio(number) => audio(probe, generation, number, first).map(Task::Audio),
-        Unit::Subclip => Err(missing("its subclip")),
-        Unit::Proxy => Err(missing("its proxy")),
-        Unit::FilePiece(_) | Unit::FileAudio => Err(missing("its file")),
+        Unit::Subclip | Unit::Proxy | Unit::FilePiece(_) | Unit::FileAudio => {
+            Err(missing("its file"))
+        }
         Unit::Speech(_) => Err(missing("its transcription settings")),
         Unit::Subtitles => Ok(Task::Subtitles(SubtitlesTask {
             probe: probe.clone(),
@@ -390,23 +389,28 @@ fn on_demand_task(
     }))
 }
 
-/// The audio recording that is synced to a video, and its files, if nodes can read them all.
-fn recording(catalog: &Catalog, video: &Video) -> Option<(Vec<BlobHash>, Recording)> {
-    let pair = catalog.active_recording(video.id)?;
-    let audio = catalog.video(pair.recording)?;
+/// The synced audio recording `id`, which starts at `start_ns`, without its paths.
+fn recording(catalog: &Catalog, id: VideoId, start_ns: i64) -> Result<Box<Recording>, Failure> {
+    let probe = catalog.video(id).and_then(|audio| audio.probe.as_deref());
+    Ok(Box::new(Recording {
+        input: String::new(),
+        parts: Vec::new(),
+        probe: probe.ok_or_else(recording_unavailable)?.clone(),
+        start_ns,
+    }))
+}
+
+/// The files of the recording `id`. If one is lost, the job fails instead of using the camera's audio.
+fn files_of_recording(catalog: &Catalog, id: VideoId) -> Result<Vec<BlobHash>, Failure> {
     // If an archived file can't be read, the attempt ends and the job waits for it.
     let readable = |file: &Video| {
         file.blob
             .filter(|_| file.is_only_in_archives() || !catalog.holders(file).is_empty())
     };
-    let files: Option<Vec<BlobHash>> = catalog.sources(audio).map(readable).collect();
-    let recording = Recording {
-        input: String::new(),
-        parts: Vec::new(),
-        probe: audio.probe.as_deref()?.clone(),
-        start_ns: pair.start_ns,
-    };
-    Some((files?, recording))
+
+    let audio = catalog.video(id);
+    let files = audio.and_then(|audio| catalog.sources(audio).map(readable).collect());
+    files.ok_or_else(recording_unavailable)
 }
 
 /// Builds the task that renders one piece of the video. `first` is the urgency of the first piece.
@@ -532,6 +536,15 @@ fn missing(what: &str) -> Failure {
         FailureClass::Internal,
         FailureCode::JobIncomplete,
         format!("The job cannot run because {what} is missing from the catalogue."),
+        "",
+    )
+}
+
+fn recording_unavailable() -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        FailureCode::OriginalMissing,
+        "No node can read the audio recording that is synced to this video. Restore its file, or remove the audio sync.",
         "",
     )
 }

@@ -10,7 +10,7 @@ use catalog::Catalog;
 use catalog::editing::stringout::render::Content;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
-use protocol::failure::{Failure, FailureClass, FailureCode};
+use protocol::failure::Failure;
 use protocol::media::audio_roles::AudioChoice;
 use protocol::worker::{StringoutAudioTask, StringoutPieceTask, Task};
 
@@ -54,10 +54,8 @@ pub(super) fn task(
         task.probe = Some(probe);
         task.lut = colour_transform::of_video(catalog, video).cloned();
         task.grade = video.grade_before_lut();
-        if !is_silent && catalog.active_recording(video.id).is_some() {
-            // Don't fall back to the camera's audio, because the piece would be reused with it.
-            let (_, recording) = recording(catalog, video).ok_or_else(recording_unavailable)?;
-            task.recording = Some(Box::new(recording));
+        if let Some(pair) = catalog.active_recording(video.id).filter(|_| !is_silent) {
+            task.recording = Some(recording(catalog, pair.recording, pair.start_ns)?);
         }
     }
 
@@ -73,13 +71,4 @@ pub(super) fn task(
         probe.found.audio_choice = Some(AudioChoice::only(audio));
     }
     Ok(Task::StringoutPiece(Box::new(task)))
-}
-
-fn recording_unavailable() -> Failure {
-    Failure::new(
-        FailureClass::Resource,
-        FailureCode::OriginalMissing,
-        "No node can read the audio recording that is synced to this video. Restore its file, or remove the audio sync.",
-        "",
-    )
 }

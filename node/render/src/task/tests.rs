@@ -202,8 +202,7 @@ async fn the_keyframes_of_a_copy_are_as_close_as_the_encoder_allows() {
     generation.cuts = vec![0, 300];
     let frames = FrameRange { start: 0, end: 300 };
     let keys = on_demand::keyframes(&generation, &probe, frames);
-    let least =
-        worker::jobs::ladder::pipeline::KeyframeInterval::min_distance(generation.gop_frames);
+    let least = worker::encode::encoder::KeyframeInterval::min_distance(generation.gop_frames);
     assert_eq!(keys[..2], [0, u64::from(least)]);
 }
 

@@ -1,4 +1,4 @@
-//! Pure: decides which sources can be copied, and predicts the method and format of a subclip.
+//! Pure: decides which sources can be copied, and predicts the method of a file.
 
 #![deny(
     clippy::disallowed_methods,
@@ -7,17 +7,15 @@
 )]
 
 use container::seek::{Point, SeekIndex};
+use protocol::file::{CopyMode, Output};
 use protocol::media::FrameRange;
 use protocol::media::fallback::RenderPath;
-use protocol::media::format::{Format, Gamut, codec_name};
 use protocol::media::probe::{Keyframes, Probe};
 use protocol::preset::EditCodec;
-use protocol::subclip::{Method, Mode, check_smart_render, is_newly_copied};
+use protocol::subclip::{Method, check_smart_render, is_newly_copied};
 
-use super::{hdr, timecode_at};
-use crate::decode::elements::is_audio_decodable;
+use crate::decode::elements::is_progressive;
 use crate::decode::range::has_references;
-use crate::jobs::ladder::pipeline::is_progressive;
 use crate::source::camera_raw;
 use crate::source::window::hides_frames;
 
@@ -31,66 +29,28 @@ pub fn can_pull(probe: &Probe) -> bool {
     is_copyable(probe) && is_trusted(probe)
 }
 
-/// The method by which `mode` is expected to render `frames`. If the probe result can't tell, it is
-/// the one that loses more.
-pub fn by_mode(probe: &Probe, frames: FrameRange, mode: Mode) -> Method {
-    if !can_copy(probe, frames) {
-        return Method::H264;
-    }
-
-    match mode {
-        Mode::Instant => Method::Copy,
-        // The catalogue doesn't count such a `smart` subclip as an original, so it must be encoded.
-        Mode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
-        Mode::Smart if starts_closed_gop(probe, frames.start) => Method::Copy,
-        Mode::Smart if can_smart_render(probe, frames) => Method::Smart,
-        Mode::Smart | Mode::Encode => Method::H264,
-    }
-}
-
-/// The method by which `frames` are expected to be rendered at the original's quality. An image
-/// sequence gives its original frames.
-pub fn original(probe: &Probe, frames: FrameRange) -> Method {
-    if probe.sequence().is_some() || can_copy(probe, frames) && is_keyframe(probe, frames.start) {
-        Method::Copy
-    } else if can_smart_render(probe, frames) {
-        Method::Smart
-    } else {
-        Method::Encode(EditCodec::master_for(&probe.video))
-    }
-}
-
-/// The format of a subclip or a pulled file that is made by `method`.
-pub fn format(probe: &Probe, method: Method) -> Format {
-    let video = &probe.video;
-    let mut format = match method {
-        Method::Encode(codec) => return crate::jobs::proxy::format::of(probe, codec),
-        Method::Copy | Method::Smart => Format::of(probe),
-        Method::H264 => Format {
-            codec: codec_name("h264"),
-            bit_depth: if video.hdr { 10 } else { 8 },
-            chroma: "4:2:0".to_owned(),
-            has_alpha: false,
-            is_interlaced: video.hdr && hdr::keeps_fields(video),
-            colour: if video.hdr {
-                Gamut::Hdr
-            } else {
-                Gamut::Standard
-            },
-            ..Format::of(probe)
-        },
+/// The method by which `frames` are expected to become `output`. If the probe result can't tell, it is
+/// the one that loses more. At the original's quality, an image sequence gives its original frames.
+pub fn predict(probe: &Probe, frames: FrameRange, output: &Output) -> Method {
+    let mode = match output {
+        Output::Preset(preset) => return Method::Encode(preset.codec),
+        Output::H264 => return Method::H264,
+        Output::Copy(mode) => mode,
     };
-    format.is_encoded = method != Method::Copy;
-    format.has_timecode = timecode_at(probe, 0).is_some();
 
-    // Audio is copied by the sample tables of the source, and otherwise decoded.
-    let uses_tables = method != Method::H264 || is_trusted(probe) && video.held_frames == 0;
-    if !(probe.has_sample_index() && uses_tables) {
-        let tracks = probe.audio.iter();
-        let decodable = tracks.filter(|track| is_audio_decodable(&track.codec));
-        format.audio = decodable.map(|track| track.channels).collect();
+    let can_copy = can_copy(probe, frames);
+    match mode {
+        CopyMode::Gops => Method::Copy,
+        CopyMode::Instant if can_copy => Method::Copy,
+        CopyMode::Original if probe.sequence().is_some() => Method::Copy,
+        CopyMode::Original if can_copy && is_keyframe(probe, frames.start) => Method::Copy,
+        // The catalogue doesn't count such a `smart` subclip as an original, so it must be encoded.
+        CopyMode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
+        CopyMode::Smart if can_copy && starts_closed_gop(probe, frames.start) => Method::Copy,
+        CopyMode::Smart | CopyMode::Original if can_smart_render(probe, frames) => Method::Smart,
+        CopyMode::Original => Method::Encode(EditCodec::master_for(&probe.video)),
+        CopyMode::Instant | CopyMode::Smart => Method::H264,
     }
-    format
 }
 
 /// Whether frames of this codec can be copied out of this container.
@@ -220,7 +180,7 @@ mod tests {
 
     /// A source of 100 frames with a keyframe every `gop` frames.
     fn source(container: &str, codec: &str, gop: usize) -> Probe {
-        let mut probe = crate::jobs::ladder::pipeline::tests::probe();
+        let mut probe = crate::base::fixtures::probe();
         container.clone_into(&mut probe.container);
         codec.clone_into(&mut probe.video.codec);
         probe.video.frames = 100;
@@ -233,10 +193,13 @@ mod tests {
     #[track_caller]
     fn check(probe: &Probe, (start, end): (u64, u64), expected: [Method; 3]) {
         let frames = FrameRange { start, end };
-        let [smart, instant] = [Mode::Smart, Mode::Instant].map(|it| by_mode(probe, frames, it));
+        let modes = [CopyMode::Smart, CopyMode::Instant, CopyMode::Original];
 
-        assert_eq!([smart, instant, original(probe, frames)], expected);
-        assert_eq!(by_mode(probe, frames, Mode::Encode), Method::H264);
+        assert_eq!(
+            modes.map(|it| predict(probe, frames, &Output::Copy(it))),
+            expected
+        );
+        assert_eq!(predict(probe, frames, &Output::H264), Method::H264);
     }
 
     #[test]
@@ -305,7 +268,7 @@ mod tests {
         probe.video.colour.primaries = 9;
         "4:2:2".clone_into(&mut probe.video.chroma);
         "tff".clone_into(&mut probe.video.field_order);
-        let name = |probe: &Probe, method| format(probe, method).to_string();
+        let name = |probe: &Probe, method| crate::jobs::file::format::of(probe, method).to_string();
 
         let copied = "ProRes, 10-bit 4:2:2, interlaced, wide gamut";
         assert_eq!(name(&probe, Method::Copy), copied);

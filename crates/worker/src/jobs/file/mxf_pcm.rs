@@ -1,18 +1,13 @@
-//! Gets the audio of a subclip as PCM, where it isn't copied by sample tables.
+//! Copies PCM audio out of an MXF file, without loading GStreamer.
 
 use container::mp4::audio_packets::Packet;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::fallback::{RenderPath, is_avoidable};
-use protocol::subclip::Mode;
-use protocol::worker::SubclipTask;
 
-use crate::base::parser_log;
-use crate::base::parser_log::AUDIO_FROM_START;
-use crate::init_gstreamer;
+use crate::base::parser_log::{self, AUDIO_FROM_START};
 use crate::jobs::audio::file_tracks::{ExportAudio, Part};
-use crate::jobs::audio::pcm::{FLOAT_BITS, PcmTrack};
-use crate::jobs::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
+use crate::jobs::audio::pcm::{PcmTrack, PcmTrackPlan};
 use crate::source::Input;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
@@ -25,58 +20,24 @@ const CADENCE_FRAMES: u64 = 5;
 /// Maximum number of samples that are read or written at once.
 const BLOCK_SAMPLES: u64 = 1 << 13;
 
-/// The tracks of the audio recording that is synced to the video, if there is one.
-pub(super) fn synced(task: &SubclipTask, scratch: &Output) -> Result<ExportAudio, Failure> {
-    with_synced(ExportAudio::default(), task, scratch)
-}
-
-/// Every decodable track of the source, followed by the synced ones.
-pub(super) fn all(
-    task: &SubclipTask,
-    input: &str,
+/// Adds `part` of the tracks of `plans` to `audio`, and returns `true`, if they need no decoder.
+pub(super) fn copy(
+    input: Input<'_>,
+    plans: &[PcmTrackPlan],
+    part: Part,
+    audio: &mut ExportAudio,
     scratch: &Output,
-) -> Result<ExportAudio, Failure> {
-    let (input, part) = (Input::new(input, &task.probe), part(task));
-    let plans = pcm_track_plans(&task.probe)?;
-    let mut audio = ExportAudio::default();
+) -> Result<bool, Failure> {
+    let Some(packets) = mxf_packets(input, plans, part.frames)? else {
+        return Ok(false);
+    };
 
-    if let Some(packets) = mxf_packets(input, &plans, task.frames)? {
-        let source = Original::open(input.path).map_err(|error| unreadable(&error))?;
-        for (plan, packets) in plans.iter().zip(packets) {
-            let facts = &task.probe.audio[usize::from(plan.position)];
-            audio.push(facts, copy_pcm(plan, &packets, &source, part, scratch)?);
-        }
-    } else {
-        for plan in &plans {
-            init_gstreamer()?;
-            // `smart` and `encode` reduce 32-bit samples to 24 bits unless that clips them.
-            let bits = task.probe.audio[usize::from(plan.position)].sample_bits;
-            let is_exact = !super::allows_h264(task) || task.mode == Mode::Instant;
-            let is_float = bits >= FLOAT_BITS && is_exact;
-            let float = is_float.then(|| plan.as_float());
-            audio.add(float.as_ref().unwrap_or(plan), input, 0, part, scratch)?;
-        }
+    let source = Original::open(input.path).map_err(|error| unreadable(&error))?;
+    for (plan, packets) in plans.iter().zip(packets) {
+        let facts = &input.probe.audio[usize::from(plan.position)];
+        audio.push(facts, copy_pcm(plan, &packets, &source, part, scratch)?);
     }
-    with_synced(audio, task, scratch)
-}
-
-fn with_synced(
-    mut audio: ExportAudio,
-    task: &SubclipTask,
-    scratch: &Output,
-) -> Result<ExportAudio, Failure> {
-    if let Some(recording) = &task.recording {
-        init_gstreamer()?;
-        audio.add_recording(recording, part(task), scratch)?;
-    }
-    Ok(audio)
-}
-
-pub(super) fn part(task: &SubclipTask) -> Part {
-    Part {
-        frames: task.frames,
-        rate: task.probe.video.frame_rate,
-    }
+    Ok(true)
 }
 
 /// The packets around `frames` for each plan; `None` unless all are PCM in a regular MXF file.
@@ -87,8 +48,8 @@ fn mxf_packets(
 ) -> Result<Option<Vec<Vec<Packet>>>, Failure> {
     let probe = input.probe;
     let is_regular = probe.found.seeking.audio && probe.render_path() == RenderPath::Copy;
-    let seekable = Seekable::of(input)?.filter(|_| is_regular && probe.container == "mxf");
-    let Some(seekable) = seekable else {
+    let seekable = (is_regular && probe.container == "mxf").then(|| Seekable::of(input));
+    let Some(seekable) = seekable.transpose()?.flatten() else {
         return Ok(None);
     };
     let is_plain = |plan: &PcmTrackPlan| {

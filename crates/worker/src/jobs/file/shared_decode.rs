@@ -9,41 +9,46 @@ use std::thread;
 
 use protocol::failure::Failure;
 use protocol::media::manifest::Manifest;
-use protocol::worker::{FileStep, LadderTask, ProxyTask, Request, Task};
+use protocol::worker::{FileTask, LadderTask, Step};
 
-use self::frames::FrameSender;
-use crate::base::pipeline::internal;
-use crate::decode::shared_frames;
-use crate::jobs::{fallback, ladder, proxy};
+use super::Job;
+use crate::base::pipeline::{Pipeline, internal};
+use crate::decode::shared_frames::{self, FrameSender};
+use crate::jobs::{fallback, ladder};
 use crate::write::output::Output;
 
 /// The decoder of a ladder whose frames a proxy gets too.
 #[derive(Debug)]
 pub(crate) struct SharedDecoder {
-    /// Its elements, in the syntax of a pipeline.
-    pub(crate) elements: String,
+    pub(crate) elements: Pipeline,
     pub(crate) sender: FrameSender,
 }
 
 /// Renders `task` into `output`, and `proxy` into its subfolder [`LadderTask::PROXY_FOLDER`].
 pub(crate) fn run(
     task: &LadderTask,
-    proxy: &ProxyTask,
-    request: &Request,
+    proxy: &FileTask,
+    input: &str,
     output: &Output,
     progress: fallback::Progress<'_>,
 ) -> Result<Manifest, Failure> {
     let encoded = Cell::new(None);
     let manifest = fallback::run_piece(true, output, progress, &|progress| {
         let folder = output.subfolder(LadderTask::PROXY_FOLDER)?;
-        let (manifest, of_proxy) = render_both(task, proxy, request, [output, &folder], progress);
+        let (manifest, of_proxy) = render_both(task, proxy, input, [output, &folder], progress);
         encoded.set(Some(of_proxy));
         manifest
     })?;
 
     let folder = output.subfolder(LadderTask::PROXY_FOLDER)?;
     match encoded.take().filter(|_| manifest.damage.is_empty()) {
-        Some(Ok(of_proxy)) => folder.finish(&complete(of_proxy, proxy, &manifest, request))?,
+        Some(Ok(mut of_proxy)) => {
+            // Only the pipeline that decodes has the frames beyond the piece.
+            if proxy.step != Step::Whole && of_proxy.seams.is_empty() {
+                of_proxy.seams.clone_from(&manifest.seams);
+            }
+            folder.finish(&of_proxy)?;
+        }
         Some(Err(failure)) => {
             let (message, detail) = (&failure.message, &failure.detail);
             crate::log(&format!(
@@ -59,12 +64,11 @@ pub(crate) fn run(
 /// Returns the results of the ladder and of the proxy, which are written to the two `folders`.
 fn render_both(
     task: &LadderTask,
-    proxy: &ProxyTask,
-    request: &Request,
+    proxy: &FileTask,
+    input: &str,
     [output, folder]: [&Output; 2],
     progress: fallback::Progress<'_>,
 ) -> (Result<Manifest, Failure>, Result<Manifest, Failure>) {
-    let (input, filename) = (&request.input, &request.filename);
     let (decoder, frames) = ladder::pipeline::shared_decoder(task, proxy)
         .map(|elements| {
             let (sender, frames) = shared_frames::channel();
@@ -73,7 +77,14 @@ fn render_both(
         .unzip();
 
     thread::scope(|scope| {
-        let encoding = scope.spawn(|| proxy::run_beside(proxy, frames, input, filename, folder));
+        let job = Job {
+            task: proxy,
+            gpu: None,
+            input,
+            output: folder,
+        };
+        // It doesn't fall back, because the ladder would have to wait for a slower path.
+        let encoding = scope.spawn(move || job.run_with(false, frames, &mut |_, _| ()));
         let manifest = ladder::run(task, None, decoder.as_ref(), input, output, progress);
         // Without its sender, the proxy fails instead of waiting for more frames.
         if let Some(decoder) = decoder.filter(|_| manifest.is_ok()) {
@@ -84,21 +95,4 @@ fn render_both(
         let of_proxy = of_proxy.unwrap_or_else(|_| Err(internal("the proxy's thread panicked")));
         (manifest, of_proxy)
     })
-}
-
-/// Adds what a join needs to the `manifest` of a proxy's piece.
-fn complete(
-    mut manifest: Manifest,
-    proxy: &ProxyTask,
-    ladder: &Manifest,
-    request: &Request,
-) -> Manifest {
-    if let (FileStep::Video(_), Some(piece)) = (proxy.step, &mut manifest.piece) {
-        let task = Task::Proxy(Box::new(proxy.clone()));
-        piece.fingerprint = task.fingerprints(&request.filename).video;
-        if manifest.seams.is_empty() {
-            manifest.seams.clone_from(&ladder.seams);
-        }
-    }
-    manifest
 }

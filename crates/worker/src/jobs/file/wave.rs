@@ -12,43 +12,35 @@ use protocol::failure::Failure;
 use protocol::media::manifest::{Manifest, Object};
 use protocol::media::probe::Probe;
 use protocol::subclip::Clock;
-use protocol::worker::SubclipTask;
+use protocol::worker::FileTask;
 
-use super::verify::mismatch;
+use super::Job;
 use crate::base::pipeline::internal;
 use crate::jobs::audio::file_tracks::sample_at;
-use crate::jobs::audio::pcm;
-use crate::jobs::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
+use crate::jobs::audio::pcm::{self, PcmTrackPlan, pcm_track_plans};
 use crate::source::Input;
 use crate::source::audio::pcm_reader;
 use crate::source::sample_reader::unreadable;
+use crate::verify::file::equal;
 use crate::write::output::{Output, Stream};
 
 /// Approximate size of the copy buffer.
 const COPY_BYTES: u64 = 1 << 20;
 
-/// Renders `task` from `input` into `output`, and reports the number of written bytes.
-pub(super) fn run(
-    task: &SubclipTask,
-    input: &str,
-    output: &Output,
-    progress: &mut dyn FnMut(u64, u64),
-) -> Result<Manifest, Failure> {
-    let source = Input::new(input, &task.probe);
+/// Renders the file, and reports the number of written bytes.
+pub(super) fn run(job: Job<'_>, progress: &mut dyn FnMut(u64, u64)) -> Result<Manifest, Failure> {
+    let (task, input, output, source) = (job.task, job.input, job.output, job.source());
     let (subclip, samples) = if source.has_pcm() {
         copy(task, input, output, progress)?
     } else {
         decode(task, source, output, progress)?
     };
     let file = pcm_reader::open(&output.path(&subclip))?.1;
-    if file.samples() != samples || file.missing_bytes > 0 {
-        let found = file.samples();
-        return Err(mismatch(&format!(
-            "it has {found} samples instead of {samples}"
-        )));
-    }
+    equal("number of samples", &file.samples(), &samples)?;
+    equal("number of missing bytes", &file.missing_bytes, &0)?;
+
     Ok(Manifest {
-        frames: Some(task.frames),
+        frames: Some(task.spec.frames),
         subclip: Some(subclip),
         ..Manifest::default()
     })
@@ -56,7 +48,7 @@ pub(super) fn run(
 
 /// Copies linear PCM samples. Returns the file and its number of samples.
 fn copy(
-    task: &SubclipTask,
+    task: &FileTask,
     input: &str,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
@@ -114,7 +106,7 @@ fn to_wave(pcm: &PcmFile, bytes: &mut [u8]) {
 
 /// Decodes audio that is not linear PCM. Multiple tracks become the channels of one file.
 fn decode(
-    task: &SubclipTask,
+    task: &FileTask,
     source: Input<'_>,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
@@ -126,7 +118,11 @@ fn decode(
         .sample_rate;
     let (start, end) = range(task, rate);
     let samples = end - start;
-    let begins_ns = task.probe.video.frame_rate.frame_to_ns(task.frames.start);
+    let begins_ns = task
+        .probe
+        .video
+        .frame_rate
+        .frame_to_ns(task.spec.frames.start);
     let begins_ns = i64::try_from(begins_ns).unwrap_or(i64::MAX);
     let scratch = output.subfolder("decoded")?;
     let decode_all = |tracks: &[PcmTrackPlan]| {
@@ -233,15 +229,15 @@ fn finish(mut writer: Stream, data_bytes: u64) -> Result<Object, Failure> {
 }
 
 /// The subclip's range in samples. The end is exclusive.
-fn range(task: &SubclipTask, sample_rate: u32) -> (u64, u64) {
+fn range(task: &FileTask, sample_rate: u32) -> (u64, u64) {
     super::audio::part(task).samples(sample_rate)
 }
 
 /// Time of day of the first frame according to the source's timecode, in samples since midnight.
-fn time_of(task: &SubclipTask, sample_rate: u32) -> u64 {
+fn time_of(task: &FileTask, sample_rate: u32) -> u64 {
     let clock = Clock::of(&task.probe);
-    let frame = clock.map_or(task.frames.start, |clock| {
-        clock.at(task.frames.start).frame().into()
+    let frame = clock.map_or(task.spec.frames.start, |clock| {
+        clock.at(task.spec.frames.start).frame().into()
     });
     sample_at(frame, task.probe.video.frame_rate, sample_rate)
 }

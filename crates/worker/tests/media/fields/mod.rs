@@ -7,11 +7,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use protocol::file::{self, CopyMode};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::preset::{EditCodec, Preset};
 use protocol::subclip::Mode;
-use protocol::worker::{SubclipOutput, SubclipTask, Task};
+use protocol::worker::{FileTask, Task};
 use tempfile::TempDir;
 use testkit_base::samples;
 
@@ -175,10 +176,13 @@ fn outputs(source: &Path, probe: &Probe) -> Vec<Output> {
 
     // This copies the frames, or encodes them with a master codec.
     let folder = source.with_file_name("original");
-    let task = Task::Subclip(SubclipTask {
-        output: SubclipOutput::Original,
+    let task = Task::from(FileTask {
         size_bytes: source.metadata().expect("it exists").len(),
-        ..samples::subclip_task(probe.clone(), frames, Mode::Encode)
+        ..samples::file_task(
+            probe.clone(),
+            frames,
+            file::Output::Copy(CopyMode::Original),
+        )
     });
     let manifest = rendered(source, &folder, &task).expect("a subclip at original quality");
     let file = folder.join(manifest.subclip.expect("a file").name);

@@ -24,6 +24,7 @@ use crate::acceptance::proxy;
 use crate::pieces::{self, Plan, Renditions};
 use crate::probe::probe;
 use crate::subclips::cut;
+use crate::subclips::offered;
 
 /// The short side of a rendition or poster is not reduced below this, so that it has several pixels
 /// for each cell of the comparison grid.
@@ -363,7 +364,7 @@ impl<'a> Rendered<'a> {
     /// Renders a subclip from the middle of the video.
     fn subclip(self, mode: Mode) -> Result<Option<Part<'a>>, String> {
         let is_compared = mode == Mode::Encode || self.compares_copies();
-        if !is_compared || worker::jobs::subclip::pipeline::offered(mode, self.found).is_err() {
+        if !is_compared || offered(mode, self.found).is_err() {
             return Ok(None);
         }
         let frames = self.found.video.frames;

@@ -11,7 +11,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Encoder, LadderTask, Output, SubclipTask, Task};
+use protocol::worker::{Encoder, FileTask, LadderTask, Output, Task};
 use testkit_base::samples;
 
 use self::conformance::{assert_similar, check, compare, decode, source};
@@ -55,13 +55,12 @@ fn short(machine: &Machine, name: &str, caps: &str, encoder: &str) -> (PathBuf, 
 
 fn proxy(probe: &Probe, preset: &str) -> Task {
     let preset = Preset::built_in().into_iter().find(|it| it.name == preset);
-    let task = worker::jobs::proxy::pipeline::task(probe, &preset.expect("built in"), None, 2);
-    Task::Proxy(Box::new(task.expect("supported")))
+    samples::proxy_task(probe.clone(), &preset.expect("built in"), None).into()
 }
 
 /// A re-encoded subclip of three frames.
 fn subclip(probe: &Probe) -> Task {
-    Task::Subclip(SubclipTask {
+    Task::from(FileTask {
         size_bytes: 1 << 16,
         ..samples::subclip_task(probe.clone(), FrameRange { start: 2, end: 5 }, Mode::Encode)
     })

@@ -14,6 +14,7 @@ use std::process::Command;
 use protocol::media::format::Format;
 use protocol::media::probe::Probe;
 use protocol::preset::{EditCodec, Lut, Preset};
+use protocol::subclip::Method;
 use tempfile::TempDir;
 
 use crate::acceptance::proxy_with_lut;
@@ -68,7 +69,7 @@ impl Source {
         let mut found = Format::of(&proxy.facts);
         found.is_encoded = true;
         found.bit_depth = found.bit_depth.min(10);
-        let predicted = worker::jobs::proxy::format::of(&self.probe, preset.codec);
+        let predicted = worker::jobs::file::format::of(&self.probe, Method::Encode(preset.codec));
         assert_eq!(found, predicted, "{name}");
 
         let kept = self.folder.path().join(&proxy.object.name);

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use protocol::file::Output;
 use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::preset::{BurnIn, EditCodec, Preset};
-use protocol::subclip::{Clock, Method, Mode};
-use protocol::worker::{SubclipOutput, SubclipTask, Task};
+use protocol::subclip::{Clock, Method};
 use testkit_base::samples;
 
 use super::{Source, read};
@@ -29,13 +29,8 @@ fn encode(source: &Source, preset: &Preset, frames: FrameRange) -> PathBuf {
     let folder = tempfile::tempdir_in(&source.folder)
         .expect("writable")
         .keep();
-    let proxy =
-        worker::jobs::proxy::pipeline::task(&source.probe, preset, None, 2).expect("offered");
-    let task = Task::Subclip(SubclipTask {
-        output: SubclipOutput::Preset(Box::new(proxy)),
-        ..samples::subclip_task(source.probe.clone(), frames, Mode::Encode)
-    });
-    render(&source.path, &folder, task).expect("rendered");
+    let task = samples::file_task(source.probe.clone(), frames, Output::of_preset(preset));
+    render(&source.path, &folder, task.into()).expect("rendered");
 
     let manifest = std::fs::read(folder.join(Manifest::FILE_NAME)).expect("written");
     let manifest: Manifest = serde_json::from_slice(&manifest).expect("valid");

@@ -20,6 +20,7 @@ use crate::formats::reference::{Decoded, SAMPLE_RATE, Streams, decode};
 use crate::pieces::{self, Plan, Renditions};
 use crate::render::{audio, joined, probe, rendered};
 use crate::subclips::cut;
+use crate::subclips::offered;
 
 const VP9: &str = "-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -g 15";
 const INTRA_REFRESH: &str =
@@ -84,8 +85,7 @@ impl Case {
         let preset = presets.find(|preset| preset.name == "prores-proxy");
         let (_folder, file, _) = proxy(path, probe, &preset.expect("built in")).expect(&name);
         outputs.push(self.with_audio("proxy", file, all));
-        let is_offered =
-            |mode: &Mode| worker::jobs::subclip::pipeline::offered(*mode, probe).is_ok();
+        let is_offered = |mode: &Mode| offered(*mode, probe).is_ok();
         let modes = MODES.into_iter().filter(is_offered);
         outputs.extend(modes.map(|mode| self.subclip(mode, folder.path())));
         self.compare(&outputs);

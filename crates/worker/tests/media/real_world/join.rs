@@ -10,7 +10,7 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Output, Request, SubclipTask, Task, Urgency};
+use protocol::worker::{FileTask, Output, Request, Task, Urgency};
 use tempfile::TempDir;
 use testkit_base::samples;
 
@@ -202,15 +202,15 @@ impl Card {
 
         let mut presets = Preset::built_in().into_iter();
         let preset = presets.find(|preset| preset.name == "prores-proxy");
-        let task = worker::jobs::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 1);
-        let (manifest, folder) = self.render(&Task::Proxy(Box::new(task.expect("offered"))));
+        let task = samples::proxy_task(probe.clone(), &preset.expect("built in"), None);
+        let (manifest, folder) = self.render(&FileTask { threads: 1, ..task }.into());
         let proxy = folder.join(manifest.proxy.expect("a proxy").object.name);
         let mut files = vec![("proxy".to_owned(), proxy, all)];
 
         let is_copyable = video.codec == "h264";
         let modes = [Mode::Smart, Mode::Instant, Mode::Encode];
         for mode in modes.into_iter().take(if is_copyable { 3 } else { 1 }) {
-            let (manifest, folder) = self.render(&Task::Subclip(SubclipTask {
+            let (manifest, folder) = self.render(&Task::from(FileTask {
                 threads: 1,
                 ..samples::subclip_task(probe.clone(), part, mode)
             }));

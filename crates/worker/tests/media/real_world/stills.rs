@@ -23,6 +23,7 @@ use crate::audio_files::made;
 use crate::first_or_all;
 use crate::render::{joined, ladder, probe, rendered};
 use crate::subclips::cut;
+use crate::subclips::offered;
 
 const RED: [u8; 3] = [200, 30, 30];
 const GREEN: [u8; 3] = [30, 180, 60];
@@ -447,9 +448,8 @@ fn other_images_are_refused_with_the_reason() {
         &encoded("png", &quartered(16, 16), &[], &[]),
     );
     let still = probe(&still).expect("readable");
-    let error =
-        worker::jobs::subclip::pipeline::offered(Mode::Encode, &still).expect_err("a still");
-    assert!(error.to_string().contains("still image"), "{error}");
+    let error = offered(Mode::Encode, &still).expect_err("a still");
+    assert!(error.contains("still image"), "{error}");
 }
 
 #[test]

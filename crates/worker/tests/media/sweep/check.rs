@@ -14,6 +14,7 @@ use tempfile::TempDir;
 use super::case::{Case, FRAMES, PATCHES};
 use crate::formats::subprocess::{report, run_ignored_test};
 use crate::pieces::{self, Plan};
+use crate::subclips::offered;
 
 /// The largest allowed difference in red, green or blue, out of 255.
 const DIFFERENCE_MAX: u8 = 3;
@@ -130,7 +131,7 @@ fn render(source: &Path, probe: &Probe) {
         end: probe.video.frames,
     };
     let mut modes = [Mode::Encode, Mode::Smart, Mode::Instant].into_iter();
-    let mode = modes.find(|mode| worker::jobs::subclip::pipeline::offered(*mode, probe).is_ok());
+    let mode = modes.find(|mode| offered(*mode, probe).is_ok());
     let mode = mode.expect("a subclip mode is offered");
     let (_subclip_folder, subclip) =
         crate::subclips::cut(source, probe, frames, mode).expect("a subclip");

@@ -6,9 +6,9 @@ use container::mp4::lead_in::frame_type;
 use protocol::failure::Failure;
 use protocol::media::fallback::index_mismatch;
 
-use super::cannot_cut;
-use crate::source::check::Refusal;
 use crate::source::original::Original;
+use crate::source::sample_reader::unreadable;
+use crate::write::file::cannot_cut;
 
 /// Number of frames that are searched for B-frames.
 pub(super) const SEARCHED_FRAMES: usize = 64;
@@ -22,7 +22,7 @@ pub(super) fn run(cut: &Cut<'_>, codec: &str, source: &Original) -> Result<(), F
     let head = |offset: u64, size: u32| {
         let mut head = vec![0; size as usize];
         let read = source.read_exact_at(&mut head, offset);
-        read.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+        read.map_err(|error| unreadable(&error))?;
         Ok::<_, Failure>(head)
     };
     let type_of = |span: &Span| {

@@ -16,13 +16,14 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
-use super::cannot_cut;
-use super::copy_check::{SEARCHED_FRAMES, without_b_frames};
-use super::stream_copy::{HEAD_MAX_BYTES, REWRITTEN_FILE, SOURCE_FILE, select};
+use super::check::{SEARCHED_FRAMES, without_b_frames};
+use super::{HEAD_MAX_BYTES, STORED_FILE, select};
 use crate::source::Input;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 use crate::source::stored_frames::{StoredFrames, h264_header};
+use crate::write::extents::SOURCE_FILE;
+use crate::write::file::cannot_cut;
 use crate::write::output::{Output, Stream};
 
 /// Shorter NAL units are stored with their lengths, because a reference would save little.
@@ -109,7 +110,7 @@ fn excerpt(
         let head = stored.read(source, sample, HEAD_MAX_BYTES)?;
         Ok(FrameType::of(codec, &head, length_bytes, true))
     };
-    let mut excerpt = select(&stored.index, codec, own, bounds, &mut frame_type)?;
+    let mut excerpt = select::excerpt(&stored.index, codec, own, bounds, &mut frame_type)?;
 
     let samples = stored.index.samples().iter();
     let samples = samples.skip_while(|sample| Some(*sample) != excerpt.samples.first());
@@ -302,7 +303,7 @@ impl SampleWriter<'_> {
     }
 
     fn store(&mut self, bytes: &[u8]) -> Result<(), Failure> {
-        self.add(REWRITTEN_FILE, self.rewritten_bytes, bytes.len());
+        self.add(STORED_FILE, self.rewritten_bytes, bytes.len());
         self.rewritten_bytes += bytes.len() as u64;
         self.rewritten.write(bytes)
     }

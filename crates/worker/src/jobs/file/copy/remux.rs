@@ -11,21 +11,21 @@ use container::image_metadata::{CodecSetup, StaticHdr};
 use container::mp4::cut::{self, Cut, TrackCut};
 use container::mp4::fourcc;
 use container::mp4::mov_tracks::{self, Coding};
-use container::mp4::movie::Movie;
 use container::mp4::random_access::FrameIndex;
 use container::mp4::samples::{MAX_FRAMES, Sample};
 use container::mp4::write::{Brand, FileLayout};
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
-use protocol::worker::SubclipTask;
+use protocol::media::probe::Probe;
 
-use super::read_moov;
-use crate::base::pipeline::{Pipeline, internal, sample_time};
-use crate::jobs::subclip::copy;
+use crate::base::pipeline::{Pipeline, app_sink, caps, chain, internal, sample_time};
+use crate::decode::{self, elements::entry};
+use crate::jobs::fallback::Progress;
 use crate::source::Input;
 use crate::source::demuxed_video::keeps_leading_frames;
 use crate::source::window::Seekable;
+use crate::write::file::{self, VIRTUAL_FILE, parse_movie, read_moov};
 use crate::write::output::{Output, Stream};
 
 /// Reorder window: this many frames after the out point in decoding order can still be displayed
@@ -39,68 +39,67 @@ const GROUP_MIN_BYTES: u64 = 4 << 20;
 pub(super) struct Remuxed {
     pub(super) file: File,
     pub(super) moov: Vec<u8>,
-    /// The same subclip, with frame numbers relative to this file.
-    pub(super) task: SubclipTask,
+    /// The number of frames in the file.
+    pub(super) count: u64,
+    /// The subclip's frames, counted from the start of the file.
+    pub(super) frames: FrameRange,
 }
 
-/// Remuxes the frames that `task` needs; `None` if the stream cannot be copied.
+/// Remuxes what `frames` of an H.264 or HEVC stream need; `None` if they can't be copied.
 pub(super) fn video(
-    task: &SubclipTask,
-    pipeline: &Pipeline,
-    input: &str,
+    input: Input<'_>,
+    mut frames: FrameRange,
     scratch: &Output,
-    progress: &mut dyn FnMut(u64, u64),
+    progress: Progress<'_>,
 ) -> Result<Option<Remuxed>, Failure> {
-    let running = Input::new(input, &task.probe).open_video(pipeline, None)?;
-    let task = &with_leading_frames(task);
-    let read_end = task.frames.end.saturating_add(REORDER_FRAMES);
+    let probe = input.probe;
+    // The stream can still have the leading frames of its first GOP.
+    let leading = probe.found.lead_in.leading.len() as u64 * u64::from(keeps_leading_frames(probe));
+    (frames.start, frames.end) = (frames.start + leading, frames.end + leading);
+    let read_end = frames.end.saturating_add(REORDER_FRAMES);
+
+    crate::base::init_gstreamer()?;
+    let running = decode::open(input, &pipeline(&probe.video.codec), None)?;
     let remuxer = Arc::new(Mutex::new(Remuxer {
-        times_ns: Seekable::mxf_times_ns(Input::new(input, &task.probe), read_end)?,
-        frames: task.frames,
+        times_ns: Seekable::mxf_times_ns(input, read_end)?,
+        frames,
         scratch: scratch.clone(),
         groups: Vec::new(),
-        created: 0,
         coded_frames: Vec::new(),
         discarded: Discarded::default(),
         record: None,
         can_copy: true,
         is_done: false,
     }));
-    let (sink, failure_slot) = (Arc::clone(&remuxer), running.failure_slot());
-    let callbacks = gst_app::AppSinkCallbacks::builder()
-        .new_sample(move |appsink| {
-            let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            sink.lock()
-                .take(&sample)
-                .map_err(|failure| failure_slot.set(failure))?;
-            Ok(gst::FlowSuccess::Ok)
-        })
-        .build();
-    running.sink(0)?.set_callbacks(callbacks);
+    let sink = Arc::clone(&remuxer);
+    running.on_sample(0, move |sample| sink.lock().take(&sample))?;
+
     let mut reached_end = true;
     running.run(|| {
         let remuxer = remuxer.lock();
-        // Report zero progress while reading. Progress counts the frames that are encoded later,
-        // which takes most of the time.
-        progress(0, task.frames.len());
+        progress(remuxer.arrived(), read_end);
         reached_end = !remuxer.is_done;
         reached_end
     })?;
     drop(running);
+
+    // If the stream has ended, it must have as many frames as the probe has counted, or their numbers
+    // don't match.
     let mut remuxer = remuxer.lock();
-    remuxer.finish(task, reached_end)
+    remuxer.can_copy &= !reached_end || remuxer.arrived() == probe.video.frames + leading;
+    remuxer.finish(probe)
 }
 
-/// Renumbers the frames of `task` if the stream still has the leading frames of its first GOP.
-fn with_leading_frames(task: &SubclipTask) -> SubclipTask {
-    let mut task = task.clone();
-    if keeps_leading_frames(&task.probe) {
-        let count = task.probe.found.lead_in.leading.len() as u64;
-        task.frames.start += count;
-        task.frames.end += count;
-        task.probe.video.frames += count;
-    }
-    task
+/// Outputs the coded frames as MOV samples, one in each buffer.
+fn pipeline(codec: &str) -> Pipeline {
+    let (parser, media_type, format) = match codec {
+        "h264" => ("h264parse", "video/x-h264", "avc"),
+        _ => ("h265parse", "video/x-h265", "hvc1"),
+    };
+    let samples = caps(media_type)
+        .with("stream-format", format)
+        .with("alignment", "au");
+    chain![entry(), parser, samples, app_sink(0, 32)]
 }
 
 /// A coded frame.
@@ -113,7 +112,6 @@ struct CodedFrame {
 
 /// A temporary file with a run of frames that starts with a keyframe.
 struct Group {
-    number: u64,
     folder: Output,
     stream: Stream,
     bytes: u64,
@@ -134,8 +132,6 @@ struct Remuxer {
     frames: FrameRange,
     scratch: Output,
     groups: Vec<Group>,
-    /// Number of groups created so far.
-    created: u64,
     coded_frames: Vec<CodedFrame>,
     discarded: Discarded,
     /// Parameter sets: the `avcC` or `hvcC` record.
@@ -214,49 +210,29 @@ impl Remuxer {
     fn begin(&mut self, number: u64) -> Result<(), Failure> {
         // A group is kept until the second group after it has started: frames displayed before a
         // keyframe may refer to frames before it.
-        while let [first, second, ..] = self.groups.as_slice()
-            && second.first <= self.frames.start
-            && self.groups.len() >= 2
-        {
-            let (gone, next) = (first.number, second.first);
-            let count = next.saturating_sub(self.discarded.coded_frames);
-            let count = usize::try_from(count).unwrap_or(usize::MAX);
-            for coded_frame in self
+        while let [_, second, ..] = self.groups.as_slice() {
+            let count = second.first - self.discarded.coded_frames;
+            self.discarded.coded_frames = second.first;
+            let gone = self
                 .coded_frames
-                .drain(..count.min(self.coded_frames.len()))
-            {
-                let discarded = &mut self.discarded;
-                discarded.coded_frames += 1;
-                let late = discarded.latest_ns;
-                discarded.latest_ns =
-                    Some(late.map_or(coded_frame.at_ns, |at| at.max(coded_frame.at_ns)));
-            }
-            let group = self.groups.remove(0);
-            debug_assert_eq!(group.number, gone);
-            group.folder.remove()?;
+                .drain(..usize::try_from(count).unwrap_or(0));
+            let latest_ns = gone.map(|frame| frame.at_ns).max();
+            self.discarded.latest_ns = self.discarded.latest_ns.max(latest_ns);
+            self.groups.remove(0).folder.remove()?;
         }
-        let folder = self.scratch.subfolder(&format!("group{}", self.created))?;
+
+        let folder = self.scratch.subfolder(&format!("group{number}"))?;
         self.groups.push(Group {
-            number: self.created,
             stream: folder.stream()?,
             folder,
             bytes: 0,
             first: number,
         });
-        self.created += 1;
         Ok(())
     }
 
     /// Writes the MOV file once all required frames have been received.
-    fn finish(
-        &mut self,
-        task: &SubclipTask,
-        reached_end: bool,
-    ) -> Result<Option<Remuxed>, Failure> {
-        let video = &task.probe.video;
-        // If the stream has ended, there must be as many frames as the probe has counted; otherwise
-        // the frame numbers do not match.
-        let count_matches = !reached_end || self.arrived() == video.frames;
+    fn finish(&mut self, probe: &Probe) -> Result<Option<Remuxed>, Failure> {
         let before = self.discarded.coded_frames;
         let mut times: Vec<i64> = self
             .coded_frames
@@ -270,28 +246,27 @@ impl Remuxer {
             (None, Some(_)) => true,
             (_, None) => false,
         };
-        let covers_range = before <= task.frames.start
-            && task.frames.end <= before + self.coded_frames.len() as u64;
-        if !(self.can_copy && count_matches && times_increase && ordered && covers_range) {
+        let (count, FrameRange { start, end }) = (times.len() as u64, self.frames);
+        if !(self.can_copy && times_increase && ordered && before <= start && end <= before + count)
+        {
             return Ok(None);
         }
-        let Some(mut file) = self.write_movie(task)? else {
+
+        let Some(mut file) = self.write_movie(probe)? else {
             return Ok(None);
         };
-        let moov = read_moov(&mut file).map_err(|error| internal(&error))?;
-        let mut task = task.clone();
-        "mov".clone_into(&mut task.probe.container);
-        task.probe.video.frames = self.coded_frames.len() as u64;
-        task.frames = FrameRange {
-            start: task.frames.start - before,
-            end: task.frames.end - before,
-        };
-        Ok(Some(Remuxed { file, moov, task }))
+        let (start, end) = (start - before, end - before);
+        Ok(Some(Remuxed {
+            moov: read_moov(&mut file).map_err(|error| internal(&error))?,
+            file,
+            count,
+            frames: FrameRange { start, end },
+        }))
     }
 
     /// Writes all kept frames to one file with an index.
-    fn write_movie(&mut self, task: &SubclipTask) -> Result<Option<File>, Failure> {
-        let video = &task.probe.video;
+    fn write_movie(&mut self, probe: &Probe) -> Result<Option<File>, Failure> {
+        let video = &probe.video;
         let rate = video.frame_rate;
         let timescale = rate.num();
         let record = self.record.clone().unwrap_or_default();
@@ -304,20 +279,20 @@ impl Remuxer {
                 coding,
                 size: video.coded,
                 timescale,
-                source: &task.probe,
+                source: probe,
                 colour: video.colour,
                 record: Some(&record),
             }),
             &[],
         );
-        let movie = Movie::parse(&described).map_err(|error| internal(&error.to_string()))?;
+        let movie = parse_movie(&described)?;
         let track = movie.video().ok_or_else(|| internal("no video track"))?;
 
         let (mut files, mut pieces) = (Vec::new(), Vec::new());
         for group in self.groups.drain(..) {
             let object = group.stream.finish("pictures", "bin")?;
             pieces.push((files.len(), 0..group.bytes));
-            files.push(group.folder.open(&object)?);
+            files.push(group.folder.open(&object)?.into());
         }
         let samples = self.coded_frames.iter().scan(0, |end, coded_frame| {
             Some(Sample {
@@ -335,13 +310,13 @@ impl Remuxer {
         let shown = self.coded_frames.len() as u64 * u64::from(rate.den());
         let mut frames =
             TrackCut::of_frames(track, index.samples(), 0, shown).map_err(to_failure)?;
-        frames.set_file(copy::VIRTUAL_FILE);
+        frames.set_file(VIRTUAL_FILE);
         let layout = FileLayout::of(&Cut::of_video(frames), Brand::Mov, None);
         let mut layout = layout.map_err(to_failure)?;
-        layout.resolve(copy::VIRTUAL_FILE, &pieces);
+        layout.resolve(VIRTUAL_FILE, &pieces);
 
         let mut stream = self.scratch.stream()?;
-        copy::write(&layout, &files, &mut stream, &mut |_, _| ())?;
+        file::write(&layout, &files, &mut stream, &mut |_, _| ())?;
         let object = stream.finish("import", "mov")?;
         self.scratch.open(&object).map(Some)
     }

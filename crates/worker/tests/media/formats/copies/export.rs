@@ -5,15 +5,20 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use protocol::failure::Failure;
+use protocol::file::{CopyMode, Output};
 use protocol::id::BlobHash;
 use protocol::media::FrameRange;
 use protocol::media::isobmff::descend;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::media::pull::Part;
-use protocol::subclip::Mode;
-use protocol::worker::{SubclipOutput, SubclipTask, Task};
+use protocol::worker::Task;
 use testkit_base::samples;
+
+pub(super) const INSTANT: &Output = &Output::Copy(CopyMode::Instant);
+pub(super) const SMART: &Output = &Output::Copy(CopyMode::Smart);
+pub(super) const ORIGINAL: &Output = &Output::Copy(CopyMode::Original);
+pub(super) const PULL: &Output = &Output::Copy(CopyMode::Gops);
 
 /// A rendered file.
 pub(super) struct Export {
@@ -23,11 +28,8 @@ pub(super) struct Export {
     _folder: tempfile::TempDir,
 }
 
-pub(super) fn task(probe: &Probe, frames: FrameRange, output: SubclipOutput, mode: Mode) -> Task {
-    Task::Subclip(SubclipTask {
-        output,
-        ..samples::subclip_task(probe.clone(), frames, mode)
-    })
+pub(super) fn task(probe: &Probe, frames: FrameRange, output: &Output) -> Task {
+    samples::file_task(probe.clone(), frames, output.clone()).into()
 }
 
 impl Export {
@@ -39,7 +41,7 @@ impl Export {
     }
 
     pub(super) fn render(source: &Path, mut task: Task) -> Result<Self, Failure> {
-        if let Task::Subclip(task) = &mut task {
+        if let Task::File(task) = &mut task {
             task.size_bytes = fs::metadata(source).expect("a file").len();
         }
         let folder = tempfile::tempdir().expect("a temporary folder");

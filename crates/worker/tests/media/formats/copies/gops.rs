@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use container::mp4::annex_b;
 use protocol::failure::FailureCode;
+use protocol::file::Output;
 use protocol::media::klv;
 use protocol::media::probe::Keyframes;
 use protocol::preset::{EditCodec, Preset};
-use protocol::subclip::{Clock, Mode};
-use protocol::worker::SubclipOutput::{self, Pull};
+use protocol::subclip::Clock;
 use tempfile::TempDir;
 
-use super::export::{Decoded, Export, task};
+use super::export::{Decoded, Export, PULL, task};
 use super::{Source, range, table};
 use crate::audio_files::made;
 use crate::false_index::hide_mxf_frames;
@@ -59,7 +59,7 @@ fn open_gops_of_mpeg2_are_read_from_stps_and_written_to_it() {
 
         // Earlier releases found only the first keyframe of the MOV file.
         source.probe.found.keyframes = Keyframes::of(vec![0], source.probe.video.frames);
-        let pulled = source.check_copy(range(14, 40), &Pull);
+        let pulled = source.check_copy(range(14, 40), PULL);
 
         assert_eq!(pulled.manifest.frames, Some(range(12, 46)), "{name}");
         assert_eq!(numbers(&pulled, *b"stss"), [1, 1], "{name}");
@@ -109,7 +109,7 @@ fn a_pull_from_mxf_keeps_the_pre_charge_hidden() {
                 range(0, count),
             ],
         ) {
-            let shown = source.check_copy(frames, &Pull).manifest.frames;
+            let shown = source.check_copy(frames, PULL).manifest.frames;
             assert!(
                 shown.expect("a range").len() <= frames.len() + 24,
                 "{name} {shown:?}"
@@ -149,19 +149,15 @@ fn avc_intra_needs_its_parameter_sets_only_in_the_first_frame() {
         let frames = range(count - 3, count - 1);
 
         assert_eq!(
-            source.check_copy(frames, &Pull).manifest.frames,
+            source.check_copy(frames, PULL).manifest.frames,
             Some(frames),
             "{name}"
         );
 
         let master = |source: &Source| {
             let preset = Preset::master(EditCodec::Prores422);
-            let proxy = worker::jobs::proxy::pipeline::task(&source.probe, &preset, None, 1);
-            let output = SubclipOutput::Preset(proxy.expect("it is offered").into());
-            let export = Export::render(
-                &source.path,
-                task(&source.probe, frames, output, Mode::Smart),
-            );
+            let task = task(&source.probe, frames, &Output::of_preset(&preset));
+            let export = Export::render(&source.path, task);
             Decoded::of(&export.expect(name).path, 0, false).frames
         };
         assert_eq!(master(&source), master(&Source::named(name)), "{name}");
@@ -206,7 +202,7 @@ fn parameter_sets_stay_in_the_samples_only_if_they_change() {
         let source = Source::at(made(folder.path(), "in.ts", &arguments), format);
 
         for (end, code, count) in [(5, codes[0], 0), (10, codes[1], 2)] {
-            let pulled = source.check_copy(range(0, end), &Pull);
+            let pulled = source.check_copy(range(0, end), PULL);
             let bytes = fs::read(&pulled.path).expect("a file");
             let samples = protocol::media::isobmff::descend(&bytes, &[*b"mdat"]).expect("samples");
             let is_pps = |unit: &&[u8]| matches!(unit, [0, 0, 0, 1..20, header] if *header == pps);
@@ -275,7 +271,7 @@ fn every_code_of_a_supported_codec_is_read() {
             assert_eq!(found.video.codec, codec, "{code}");
             assert_eq!(found.video.frames, decoded.frames.len() as u64, "{code}");
             if is_long_run() {
-                let task = task(&found, range(1, 3), SubclipOutput::ByMode, Mode::Encode);
+                let task = task(&found, range(1, 3), &Output::H264);
                 let export = Export::render(&path, task).expect(code);
                 assert_eq!(
                     Decoded::of(&export.path, 0, false).frames.len(),

@@ -6,12 +6,11 @@ use std::process::Command;
 
 use container::mp4::movie::{Kind, Movie};
 use container::redact::Redactor;
+use protocol::file::Output;
 use protocol::media::isobmff::Boxes;
 use protocol::media::manifest::Manifest;
-use protocol::subclip::Mode;
-use protocol::worker::SubclipOutput;
 
-use super::export::{Decoded, Export, task};
+use super::export::{Decoded, Export, INSTANT, PULL, SMART, task};
 use super::{range, table};
 use crate::pieces::{self, Plan};
 use crate::probe::probe;
@@ -109,11 +108,6 @@ fn a_copy_has_the_metadata_and_data_of_its_range_and_guests_get_neither() {
         ("user-data.mp4", format!("{H264} {USER_DATA}")),
         ("user-data.mov", format!("-c:v prores {USER_DATA}")),
     ];
-    let outputs = [
-        (SubclipOutput::Pull, Mode::Instant),
-        (SubclipOutput::ByMode, Mode::Instant),
-        (SubclipOutput::ByMode, Mode::Smart),
-    ];
     let folder = tempfile::tempdir().expect("a temporary folder");
 
     for (name, options) in first_or_all(2, sources) {
@@ -121,9 +115,9 @@ fn a_copy_has_the_metadata_and_data_of_its_range_and_guests_get_neither() {
         let source = probe(&path).expect(name);
         assert!(source.found.recording.place.is_some(), "{name}");
 
-        for (output, mode) in outputs.clone() {
-            let label = format!("{name} {output:?} {mode}");
-            let export = Export::render(&path, task(&source, range(15, 28), output, mode));
+        for output in [PULL, INSTANT, SMART] {
+            let label = format!("{name} {output:?}");
+            let export = Export::render(&path, task(&source, range(15, 28), output));
             let Export { manifest, path, .. } = &export.expect(&label);
 
             let found = probe(path).expect(&label);
@@ -141,7 +135,7 @@ fn a_copy_has_the_metadata_and_data_of_its_range_and_guests_get_neither() {
             assert_eq!(Decoded::of(path, 0, false).frames, frames, "{label}");
         }
 
-        let encoded = task(&source, range(15, 28), SubclipOutput::ByMode, Mode::Encode);
+        let encoded = task(&source, range(15, 28), &Output::H264);
         check_is_anonymous(&Export::render(&path, encoded).expect(name).path);
     }
 }
@@ -155,7 +149,7 @@ fn a_location_in_the_video_stream_is_in_no_rendition_and_in_no_guests_copy() {
     let source = probe(&path).expect("playable");
     let frames = Decoded::of(&path, 0, false).frames;
 
-    let copy = task(&source, range(0, 50), SubclipOutput::ByMode, Mode::Instant);
+    let copy = task(&source, range(0, 50), INSTANT);
     let copy = Export::render(&path, copy).expect("copied");
     assert!(position(&fs::read(&copy.path).expect("a file"), b"48.8577").is_some());
     redact(&copy.path, &copy.manifest);
@@ -185,7 +179,7 @@ fn what_a_pull_cannot_keep_is_listed() {
     ] {
         let path = camera_file(folder.path(), name, &options);
         let source = probe(&path).expect(name);
-        let pull = task(&source, range(10, 20), SubclipOutput::Pull, Mode::Instant);
+        let pull = task(&source, range(10, 20), PULL);
 
         let export = Export::render(&path, pull).expect(name);
 
@@ -213,7 +207,7 @@ fn a_pull_from_mxf_names_its_writer_and_has_avids_atoms_of_its_frames() {
             continue;
         }
         let source = probe(&path).expect(name);
-        let pull = task(&source, range(1, 2), SubclipOutput::Pull, Mode::Instant);
+        let pull = task(&source, range(1, 2), PULL);
 
         let export = Export::render(&path, pull).expect(name);
 

@@ -11,16 +11,16 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use protocol::failure::{FailureClass, FailureCode};
+use protocol::file::Output;
 use protocol::media::FrameRange;
 use protocol::media::format::Format;
 use protocol::media::probe::Probe;
 use protocol::preset::{EditCodec, Preset};
-use protocol::subclip::{Clock, Method, Mode};
-use protocol::worker::SubclipOutput;
+use protocol::subclip::{Clock, Method};
 use testkit_base::samples;
-use worker::jobs::subclip::method;
+use worker::jobs::file::{format, method};
 
-use self::export::{Decoded, Export, task};
+use self::export::{Decoded, Export, INSTANT, ORIGINAL, PULL, SMART, task};
 use super::sample::TestVideo;
 use crate::probe::probe;
 use crate::{first_or_all, is_long_run, named_or_all, platform, worker_process};
@@ -56,9 +56,9 @@ impl Source {
     }
 
     /// Renders `frames`, and checks the method, the metadata and the predicted format.
-    fn export(&self, frames: FrameRange, output: SubclipOutput, mode: Mode, by: Method) -> Export {
-        let label = format!("{} {frames:?} {output:?} {mode}", self.name);
-        let export = Export::render(&self.path, task(&self.probe, frames, output, mode));
+    fn export(&self, frames: FrameRange, output: &Output, by: Method) -> Export {
+        let label = format!("{} {frames:?} {output:?}", self.name);
+        let export = Export::render(&self.path, task(&self.probe, frames, output));
         let export = export.expect(&label);
         assert_eq!(export.manifest.method, Some(by), "{label}");
 
@@ -74,7 +74,7 @@ impl Source {
         );
         assert_eq!(found.reel, source.reel, "{label}");
 
-        let predicted = method::format(source, by);
+        let predicted = format::of(source, by);
         let mut actual = Format {
             codec: predicted.codec.clone(),
             is_encoded: by != Method::Copy,
@@ -98,8 +98,8 @@ impl Source {
     }
 
     /// Copies `frames`, and compares the frames and the PCM with the original's.
-    fn check_copy(&self, frames: FrameRange, output: &SubclipOutput) -> Export {
-        let export = self.export(frames, output.clone(), Mode::Instant, Method::Copy);
+    fn check_copy(&self, frames: FrameRange, output: &Output) -> Export {
+        let export = self.export(frames, output, Method::Copy);
         let shown = export.manifest.frames.expect("a range");
         let label = format!("{} {frames:?} {output:?}, with {shown:?}", self.name);
         let found = Decoded::of(&export.path, self.probe.audio.len(), true);
@@ -109,7 +109,7 @@ impl Source {
 
         let expected: Vec<_> = self.source_frames(shown).map(Some).collect();
         assert_eq!(edited, expected, "{label}");
-        if *output == SubclipOutput::Pull {
+        if output == PULL {
             assert!(
                 shown.start <= frames.start && frames.end <= shown.end,
                 "{label}"
@@ -121,7 +121,7 @@ impl Source {
         } else {
             assert_eq!((shown, &export.manifest.layout), (frames, &None), "{label}");
             let is_exact = unedited.starts_with(&expected);
-            assert!(is_exact || *output == SubclipOutput::ByMode, "{label}");
+            assert!(is_exact || output == INSTANT, "{label}");
         }
 
         let rate = self.probe.video.frame_rate;
@@ -176,7 +176,7 @@ fn check(video: &TestVideo) {
         range(0, count),
     ];
     for frames in first_or_all(1, ranges) {
-        let pulled = source.check_copy(frames, &SubclipOutput::Pull);
+        let pulled = source.check_copy(frames, PULL);
         assert_eq!(
             &pulled.content(*b"stsd").expect("an index")[12..16],
             video.expect.as_bytes(),
@@ -193,9 +193,9 @@ fn check(video: &TestVideo) {
         );
 
         if is_long_run() {
-            source.check_copy(frames, &SubclipOutput::ByMode);
+            source.check_copy(frames, INSTANT);
             let from_keyframe = range(shown.start, frames.end);
-            source.check_copy(from_keyframe, &SubclipOutput::Original);
+            source.check_copy(from_keyframe, ORIGINAL);
         }
     }
 }
@@ -243,7 +243,7 @@ fn a_pull_can_start_at_every_open_gop() {
     for source in first_or_all(1, names).into_iter().map(Source::named) {
         for keyframe in first_or_all(1, &source.probe.found.keyframes.frames[1..]) {
             let start = u64::from(*keyframe);
-            let pulled = source.check_copy(range(start, start + 1), &SubclipOutput::Pull);
+            let pulled = source.check_copy(range(start, start + 1), PULL);
             assert_eq!(pulled.manifest.frames.map(|it| it.start), Some(start));
         }
     }
@@ -264,14 +264,14 @@ fn a_stream_that_has_its_parameter_sets_only_once_is_copied() {
     let path = folder.path().join("once.ts");
     fs::write(&path, bytes).expect("writable");
 
-    Source::at(path, "once.ts").check_copy(range(38, 41), &SubclipOutput::ByMode);
+    Source::at(path, "once.ts").check_copy(range(38, 41), INSTANT);
 }
 
 #[test]
 fn a_pull_from_mxf_stores_no_frames_and_loads_no_gstreamer() {
     let path = table::file("dnxhr.mxf");
     let source = probe(&path).expect("a good file");
-    let task = task(&source, range(30, 40), SubclipOutput::Pull, Mode::Smart);
+    let task = task(&source, range(30, 40), PULL);
 
     let manifest = Export::render(&path, task.clone())
         .expect("it is copied")
@@ -294,7 +294,7 @@ fn a_pull_leaves_out_held_frames_and_never_encodes() {
     let mut source = probe(&path).expect("a good file");
     source.set_held_frames(20);
     let pull = |path: &PathBuf, frames| {
-        let task = task(&source, frames, SubclipOutput::Pull, Mode::Smart);
+        let task = task(&source, frames, PULL);
         let frames = Export::render(path, task).map(|export| export.manifest.frames);
         frames.map_err(|failure| (failure.class, failure.code))
     };
@@ -318,10 +318,10 @@ fn a_pull_leaves_out_held_frames_and_never_encodes() {
 fn only_instant_subclips_copy_located_frames() {
     let (source, frames) = (Source::named("prores-fields.mxf"), range(3, 9));
 
-    source.check_copy(frames, &SubclipOutput::ByMode);
-    for mode in first_or_all(1, [Mode::Smart, Mode::Encode]) {
-        assert_eq!(method::by_mode(&source.probe, frames, mode), Method::H264);
-        source.export(frames, SubclipOutput::ByMode, mode, Method::H264);
+    source.check_copy(frames, INSTANT);
+    for output in first_or_all(1, [SMART, &Output::H264]) {
+        assert_eq!(method::predict(&source.probe, frames, output), Method::H264);
+        source.export(frames, output, Method::H264);
     }
 }
 
@@ -342,12 +342,16 @@ fn original_quality_takes_the_method_that_loses_least() {
     ];
     for (name, frames, expected) in first_or_all(3, cases) {
         let source = Source::named(name);
-        assert_eq!(method::original(&source.probe, frames), expected, "{name}");
+        assert_eq!(
+            method::predict(&source.probe, frames, ORIGINAL),
+            expected,
+            "{name}"
+        );
 
         if expected == Method::Copy {
-            source.check_copy(frames, &SubclipOutput::Original);
+            source.check_copy(frames, ORIGINAL);
         } else {
-            let export = source.export(frames, SubclipOutput::Original, Mode::Instant, expected);
+            let export = source.export(frames, ORIGINAL, expected);
             assert_eq!(export.manifest.frames, Some(frames), "{name}");
         }
     }
@@ -359,7 +363,7 @@ fn a_failed_smart_render_at_original_quality_is_never_h264() {
     let (source, master) = (Source::named("h264-open.mkv"), EditCodec::ProresHq);
 
     let method = Method::Encode(master);
-    source.export(range(21, 26), SubclipOutput::Original, Mode::Smart, method);
+    source.export(range(21, 26), ORIGINAL, method);
 }
 
 #[test]
@@ -368,7 +372,7 @@ fn held_frames_at_original_quality_are_never_h264() {
     source.probe.set_held_frames(5);
 
     let master = Method::Encode(EditCodec::Prores4444);
-    source.export(range(58, 63), SubclipOutput::Original, Mode::Smart, master);
+    source.export(range(58, 63), ORIGINAL, master);
 }
 
 #[test]
@@ -376,14 +380,7 @@ fn a_preset_encodes_frames_that_could_be_copied() {
     let (path, frames) = (table::file("dnxhr.mxf"), range(3, 6));
     let source = probe(&path).expect("a good file");
     let preset = Preset::master(EditCodec::Prores422);
-    let proxy =
-        worker::jobs::proxy::pipeline::task(&source, &preset, None, 1).expect("it is offered");
-    let task = task(
-        &source,
-        frames,
-        SubclipOutput::Preset(proxy.into()),
-        Mode::Instant,
-    );
+    let task = task(&source, frames, &Output::of_preset(&preset));
 
     let manifest = Export::render(&path, task).expect("it is encoded").manifest;
 
@@ -404,12 +401,7 @@ fn a_pull_of_a_trimmed_file_hides_the_frames_that_the_file_hides() {
     assert!(trimmed.expect("ffmpeg runs").success());
     let source = Source::at(path, "trimmed.mp4");
 
-    let export = source.export(
-        range(2, 4),
-        SubclipOutput::Pull,
-        Mode::Instant,
-        Method::Copy,
-    );
+    let export = source.export(range(2, 4), PULL, Method::Copy);
 
     let shown = export.manifest.frames.expect("a range");
     let found = Decoded::of(&export.path, 0, true);

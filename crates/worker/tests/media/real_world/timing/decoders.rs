@@ -87,7 +87,7 @@ impl Job {
         let task = samples::subclip_task(probe.clone(), range(&frames), Mode::Encode);
         Self {
             name: "subclip",
-            task: Task::Subclip(task),
+            task: Task::from(task),
             frames,
         }
     }
@@ -99,10 +99,9 @@ impl Job {
         let preset = presets
             .find(|preset| preset.name == name)
             .expect("built in");
-        let task = worker::jobs::proxy::pipeline::task(probe, &preset, None, 2).expect("supported");
         Self {
             name,
-            task: Task::Proxy(Box::new(task)),
+            task: samples::proxy_task(probe.clone(), &preset, None).into(),
             frames: 0..FRAMES,
         }
     }

@@ -15,6 +15,7 @@ use crate::audio_files::made;
 use crate::real_world::{AUDIO_STREAM, VIDEO_STREAM, convert_all};
 use crate::render::{audio, joined, ladder, probe, rendered, stills};
 use crate::subclips::cut;
+use crate::subclips::offered;
 
 /// Eight bars that show the frame number in binary.
 const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/32)))\\,2):cb=128:cr=128";
@@ -127,8 +128,7 @@ impl Source {
         outputs.push(Output::new("proxy", file.clone(), Some(file), expected));
 
         let (start, end) = (expected.len() / 8, expected.len());
-        let is_offered =
-            |mode: &Mode| worker::jobs::subclip::pipeline::offered(*mode, &found).is_ok();
+        let is_offered = |mode: &Mode| offered(*mode, &found).is_ok();
         for mode in [Mode::Smart, Mode::Instant].into_iter().filter(is_offered) {
             // A copy has the source's own frames, without repeats.
             if mode == Mode::Smart || expected.is_sorted_by(|a, b| a < b) {

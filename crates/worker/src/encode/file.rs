@@ -1,0 +1,263 @@
+//! The encoders of files: their elements, and the packets that they output.
+//!
+//! Edit codecs are intra-only, so the frames of one decoder go round-robin to several encoders, the
+//! lanes. This uses all cores for any source. x264 has one lane, and threads of its own.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::gpu::GpuEncoder;
+use protocol::media::probe::{Alpha, Colour, VideoTrack};
+use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
+use protocol::preset::EditCodec;
+
+use super::encoder::{self, KeyframeInterval, RateControl, h264_output};
+use super::gop::SegmentGrid;
+use super::keyframe_request::is_sync_sample;
+use super::prores::Prores;
+use super::{dnxhr, short_gop};
+use crate::base::pipeline::{
+    Element, Pipeline, Running, app_sink, branch, chain, element, internal, pad_of, queue,
+    sample_time,
+};
+use crate::decode::elements::is_progressive;
+
+/// Maximum number of threads of a decoder, and of x264. Each holds frames in memory.
+pub(crate) const THREADS_MAX: u16 = 16;
+/// Maximum number of threads of x264 at a constant bit rate. More reduce quality, because each can
+/// refer only to the finished part of the previous frame.
+const CBR_THREADS_MAX: u16 = 8;
+/// The options of a subclip. Half the look-ahead of a ladder gives the same quality at the source's bit
+/// rate. x264's first quantiser can be far too coarse, and a short subclip ends before it is corrected.
+const CBR_OPTIONS: &str = "rc-lookahead=10:qpmax=30";
+/// Keyframe interval. It is short because users step through files frame by frame.
+const GOP_MS: u64 = 1000;
+
+/// The settings for the video of a file.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FileEncoder<'a> {
+    pub(crate) codec: EditCodec,
+    /// Replaces the constant quality of [`EditCodec::H264`], for a subclip.
+    pub(crate) source_rate: Option<SourceRate>,
+    /// The source.
+    pub(crate) video: &'a VideoTrack,
+    pub(crate) size: Resolution,
+    /// The tags of the frames.
+    pub(crate) colour: Colour,
+    /// The number of frames that it gets.
+    pub(crate) frames: u64,
+    pub(crate) threads: u16,
+    pub(crate) hardware: Option<&'a GpuEncoder>,
+}
+
+/// H.264 at the bit rate of its source.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SourceRate {
+    pub(crate) kbps: u32,
+    pub(crate) is_10_bit: bool,
+    /// The id of the parameter sets, if the frames share a track with copied ones.
+    pub(crate) sps_id: Option<u32>,
+}
+
+/// An encoded frame.
+#[derive(Debug)]
+pub(crate) struct Packet {
+    pub(crate) data: Vec<u8>,
+    /// Presentation time, counted from the first frame of the source.
+    pub(crate) at_ns: u64,
+    pub(crate) is_keyframe: bool,
+    /// The caps of the lane's output.
+    pub(crate) caps: gst::Caps,
+}
+
+/// Turns the output of one lane into packets.
+#[derive(Debug)]
+pub(crate) struct Packer {
+    codec: EditCodec,
+    colour: Colour,
+    /// Our own encoder, which gets raw frames from the lane.
+    prores: Option<Prores>,
+}
+
+impl FileEncoder<'_> {
+    /// The number of encoders: frame `n` goes to encoder `n % lanes`.
+    pub(crate) fn lanes(&self) -> u16 {
+        match self.codec {
+            EditCodec::H264Intra | EditCodec::H264 => 1,
+            _ => self.threads.max(1),
+        }
+    }
+
+    pub(crate) fn keeps_alpha(&self) -> bool {
+        self.codec.keeps_alpha() && self.video.alpha != Alpha::None
+    }
+
+    /// The elements from the raw frames to one sink for each lane.
+    pub(crate) fn describe(&self) -> Pipeline {
+        const TEE: &str = "lanes";
+
+        let mut pipeline = Pipeline::from(element("tee").named(TEE));
+        for lane in 0..self.lanes() {
+            let encoder = match self.codec.family() {
+                "h264" => self.h264(),
+                "dnxhd" => dnxhr::describe(self.codec, lane),
+                _ => Pipeline::default(),
+            };
+            let queue = lane_queue(lane, self.lanes());
+            pipeline.push(chain![
+                branch(TEE),
+                queue,
+                encoder,
+                app_sink(lane.into(), 8)
+            ]);
+        }
+        pipeline
+    }
+
+    /// Makes the adjustments that depend on the number of frames. Call this before `running` starts.
+    pub(crate) fn adjust(&self, running: &Running) -> Result<(), Failure> {
+        let Some(rate) = self.source_rate else {
+            return Ok(());
+        };
+
+        let (gop, end) = (self.gop_frames(), self.frames);
+        let grid = SegmentGrid::new(end, gop.into(), gop.into(), 0);
+        let frames = FrameRange { start: 0, end };
+        short_gop::compensate(running, &[self.rendition(rate)], &grid, frames, gop)
+    }
+
+    pub(crate) fn packer(&self) -> Packer {
+        Packer {
+            codec: self.codec,
+            colour: self.colour,
+            prores: Prores::new(self),
+        }
+    }
+
+    fn h264(&self) -> Pipeline {
+        let x264 = element("x264enc").set("pass", "qual").set("aud", false);
+        let x264 = match (self.source_rate, self.hardware) {
+            (Some(rate), _) => return self.at_source_rate(rate),
+            (None, Some(hardware)) => return encoder::hardware_intra(hardware, 0),
+            // Without a buffer size, the bit rate is not limited.
+            (None, None) if self.codec.is_review() => x264
+                .set("quantizer", 18)
+                .set("vbv-buf-capacity", 0)
+                .set("speed-preset", "veryfast")
+                .set("key-int-max", self.gop_frames())
+                .set("bframes", 2)
+                .set("option-string", "open-gop=0"),
+            (None, None) => x264
+                .set("quantizer", 20)
+                .set("bitrate", 200_000)
+                .set("speed-preset", "ultrafast")
+                .set("key-int-max", 1)
+                .set("bframes", 0)
+                .set("cabac", false)
+                .set("interlaced", !is_progressive(self.video))
+                .set("option-string", "open-gop=0:scenecut=0"),
+        };
+        let threads = self.threads.clamp(1, THREADS_MAX);
+        chain![x264.set("threads", threads), h264_output("high")]
+    }
+
+    /// The settings of a rendition, with the full bit rate even for simple content. The encoder counts
+    /// the frames between keyframes itself.
+    fn at_source_rate(&self, rate: SourceRate) -> Pipeline {
+        let (rendition, gop) = (self.rendition(rate), self.gop_frames());
+        let keys = KeyframeInterval::fixed(gop);
+        if let Some(hardware) = self.hardware {
+            let hardware = GpuEncoder {
+                keyframes_on_request: false,
+                ..hardware.clone()
+            };
+            return encoder::hardware(&hardware, 0, &rendition, keys, RateControl::Average);
+        }
+
+        let x264 = encoder::x264(0, &rendition, keys, self.threads.clamp(1, CBR_THREADS_MAX));
+        // Of two equal options, the later one applies.
+        let options = [
+            x264.get("option-string").map(ToString::to_string),
+            Some(CBR_OPTIONS.to_owned()),
+            rate.sps_id.map(|id| format!("sps-id={id}")),
+        ];
+        let options: Vec<String> = options.into_iter().flatten().collect();
+
+        let x264 = x264
+            .set("pass", "cbr")
+            .set("key-int-max", gop)
+            .set("option-string", options.join(":"));
+        chain![
+            x264,
+            h264_output(if rate.is_10_bit { "high-10" } else { "high" })
+        ]
+    }
+
+    fn rendition(&self, rate: SourceRate) -> Rendition {
+        Rendition {
+            name: String::new(),
+            resolution: self.size,
+            video_kbps: rate.kbps,
+            skipped: 0,
+            codec: VideoCodec::H264,
+        }
+    }
+
+    fn gop_frames(&self) -> u32 {
+        let frames = self.video.frame_rate.frames_in_ms(GOP_MS).max(1);
+        u32::try_from(frames).unwrap_or(u32::MAX)
+    }
+}
+
+impl Packer {
+    pub(crate) fn packet(&mut self, sample: &gst::Sample) -> Result<Packet, Failure> {
+        let at_ns = sample_time(sample).and_then(|ns| u64::try_from(ns).ok());
+        let (Some(buffer), Some(caps), Some(at_ns)) = (sample.buffer(), sample.caps_owned(), at_ns)
+        else {
+            return Err(internal("a frame has no data, no format or no timestamp"));
+        };
+
+        let is_h264 = self.codec.family() == "h264";
+        let is_keyframe = !is_h264 || is_sync_sample(sample, VideoCodec::H264);
+        if !is_keyframe && !self.codec.is_review() {
+            return Err(internal(
+                "the encoder output a frame that is not an IDR frame",
+            ));
+        }
+
+        let bytes = || {
+            buffer
+                .map_readable()
+                .map_err(|error| internal(&error.to_string()))
+        };
+        let data = match &mut self.prores {
+            Some(prores) => prores.encode(buffer, &caps)?,
+            None if is_h264 => bytes()?.to_vec(),
+            None => dnxhr::with_colour(&bytes()?, self.codec, self.colour)?,
+        };
+        Ok(Packet {
+            data,
+            at_ns,
+            is_keyframe,
+            caps,
+        })
+    }
+}
+
+/// A queue that takes only the frames of `lane`. Behind it, the other lanes' frames would fill it while
+/// this encoder is busy, and stop all of them.
+fn lane_queue(lane: u16, lanes: u16) -> Element {
+    queue(if lanes == 1 { 4 } else { 1 }).on_build(move |queue| {
+        let count = AtomicU64::new(0);
+        pad_of(queue, "sink")?.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
+            if count.fetch_add(1, Ordering::Relaxed) % u64::from(lanes) == u64::from(lane) {
+                gst::PadProbeReturn::Ok
+            } else {
+                // With `Drop`, GStreamer 1.22 releases the buffer twice (see `frame_range::install`).
+                gst::PadProbeReturn::Handled
+            }
+        });
+        Ok(())
+    })
+}
