@@ -5,8 +5,7 @@
 //!
 //! Code points are those of ITU-T H.273. GStreamer writes them as
 //! `range:matrix:transfer:primaries`, with its own numbering. A decoder only reports the values
-//! signalled in the stream, which are often missing. Without a matrix, `videoconvert` would not
-//! convert at all.
+//! signalled in the stream, which are often missing.
 
 #![deny(
     clippy::disallowed_methods,
@@ -18,10 +17,6 @@ use container::image_metadata::ColourTags;
 use protocol::media::Resolution;
 use protocol::media::colour::{ColourSource, ResolvedColour};
 use protocol::media::probe::{Colour as Codes, VideoTrack};
-use protocol::preset::Lut;
-
-use crate::base::pipeline::Pipeline;
-use crate::write::cmaf::Colour;
 
 /// Maps H.273 code points to GStreamer's numbering.
 const PRIMARIES: [(u16, u16); 11] = [
@@ -56,13 +51,13 @@ const TRANSFERS: [(u16, u16); 14] = [
 const MATRICES: [(u16, u16); 7] = [(1, 3), (4, 2), (5, 4), (6, 4), (7, 5), (9, 6), (10, 6)];
 
 /// Transfer functions of HDR (ITU-T H.273, table 3).
-const PQ: u16 = 16;
-const HLG: u16 = 18;
+pub(crate) const PQ: u16 = 16;
+pub(crate) const HLG: u16 = 18;
 
 /// Defaults that players assume for untagged files: BT.709 for HD (wider than 1279 or taller than
 /// 576 pixels), and BT.601 otherwise.
 pub(crate) const HD: Codes = codes(1, 1, 1);
-const SD: Codes = codes(6, 6, 6);
+pub(crate) const SD: Codes = codes(6, 6, 6);
 const PAL: Codes = codes(5, 6, 6);
 const HD_WIDTH: u32 = 1280;
 const SD_HEIGHT_MAX: u32 = 576;
@@ -211,21 +206,6 @@ pub(crate) fn assumed(primaries: u16, size: Resolution) -> Codes {
     }
 }
 
-/// `video` without its wide gamut if `lut` converts its colours. Such a LUT expects the recorded
-/// values, so the gamut must not be converted before it.
-pub(crate) fn before_lut(video: &VideoTrack, lut: Option<&Lut>) -> VideoTrack {
-    let mut video = video.clone();
-    if lut.is_some_and(Lut::converts) && is_wide_gamut(&video) && !video.hdr {
-        video.colour = Codes {
-            primaries: HD.primaries,
-            transfer: HD.transfer,
-            ..complete(&video)
-        };
-        video.colorimetry.clear();
-    }
-    video
-}
-
 /// Formats `codes` as a GStreamer colorimetry string.
 pub(crate) fn notation(codes: Codes) -> String {
     let number = |code: u16, table: &[(u16, u16)]| {
@@ -241,79 +221,17 @@ pub(crate) fn notation(codes: Codes) -> String {
     )
 }
 
-/// Caps for 16-bit RGB in the limited range, which has room for values beyond black and white.
-pub(crate) fn rgb_caps(codes: Codes) -> String {
-    const LIMITED_RGB: [&str; 2] = ["2", "1"];
-
-    let yuv = notation(codes);
-    let parts: Vec<&str> = LIMITED_RGB
-        .into_iter()
-        .chain(yuv.split(':').skip(2))
-        .collect();
-    format!(
-        "capsfilter caps=\"video/x-raw,format=ARGB64_LE,colorimetry=(string){}\"",
-        parts.join(":")
-    )
-}
-
-/// Elements that tag decoded frames with their colorimetry and the probed frame rate.
-///
-/// In GStreamer 1.22, `videoconvert` does not convert planar frames if only the range differs, so
-/// our own code in `video::full_range` converts the range.
-pub(crate) fn normalised(video: &VideoTrack) -> String {
-    let (num, den) = (video.frame_rate.num(), video.frame_rate.den());
-    let rate = format!("capssetter caps=\"video/x-raw,framerate={num}/{den}");
-    // RGB has no matrix.
-    if video.chroma == "rgb" {
-        return format!("{rate}\"");
-    }
-    let codes = complete(video);
-    if converts_range(video) {
-        return format!(
-            "{}identity name={} silent=true ! {rate},colorimetry=(string){}\"",
-            unpack(video),
-            Pipeline::FULL_RANGE,
-            notation(limited(video))
-        );
-    }
-    format!("{rate},colorimetry=(string){}\"", notation(codes))
-}
-
-/// A video that was probed below format level 5 keeps its conversions, so that its pieces match.
-pub(crate) fn has_exact_conversions(video: &VideoTrack) -> bool {
-    video.resolved_colour.is_some()
-}
-
-/// Makes uncompressed frames such as UYVY planar for the range conversion. Ends with `!`, or is empty.
-fn unpack(video: &VideoTrack) -> &'static str {
-    match video.chroma.as_str() {
-        _ if video.codec != "raw" || !has_exact_conversions(video) => "",
-        "4:2:2" => "videoconvert matrix-mode=none ! video/x-raw,format=Y42B ! ",
-        "4:4:4" => "videoconvert matrix-mode=none ! video/x-raw,format=Y444 ! ",
-        _ => "",
+/// Like [`notation`], but with GStreamer's name if there is one. Caps compare these as strings.
+pub(crate) fn colorimetry(codes: Codes) -> String {
+    match codes {
+        HD => "bt709".to_owned(),
+        SD => "bt601".to_owned(),
+        _ => notation(codes),
     }
 }
 
-/// Gives SDR frames 10 bits if their matrix has to be converted for playback, because `videoconvert`
-/// is off by up to 5 levels at 8 bits. Ends with `!`, or is empty.
-pub(crate) fn before_matrix_conversion(video: &VideoTrack) -> String {
-    let codes = limited(video);
-    let is_converted = !matches!(codes.matrix, 1 | 5 | 6) && !video.hdr && !is_wide_gamut(video);
-    let is_8_bit_yuv = video.bit_depth == 8 && video.chroma.starts_with("4:");
-    if !(is_converted && is_8_bit_yuv && has_exact_conversions(video)) {
-        return String::new();
-    }
-
-    let colorimetry = notation(codes);
-    format!("videoconvert ! video/x-raw,format=I420_10LE,colorimetry=(string){colorimetry} ! ")
-}
-
-/// Whether [`normalised`] converts the frames of `video` to limited range. Uncompressed frames with
-/// more than 8 bits are packed, and `videoconvert` converts their range correctly.
-pub(crate) fn converts_range(video: &VideoTrack) -> bool {
-    let is_grey = video.chroma == "gray" && has_exact_conversions(video);
-    let is_planar = video.codec != "raw" && video.chroma.starts_with("4:");
-    complete(video).full_range && (video.bit_depth == 8 || is_planar || is_grey)
+pub(crate) const fn is_hdr(codes: Codes) -> bool {
+    matches!(codes.transfer, PQ | HLG)
 }
 
 /// The colour description of `video` in limited (TV) range, which players and NLEs expect.
@@ -324,43 +242,30 @@ pub(crate) fn limited(video: &VideoTrack) -> Codes {
     }
 }
 
-/// Whether the primaries are wider than those of BT.709: BT.2020 or P3.
-pub(crate) fn is_wide_gamut(video: &VideoTrack) -> bool {
-    video.wide_primaries().is_some()
-}
+/// Converts a GStreamer colorimetry to code points. Missing values get the defaults that players
+/// assume for the frame size.
+pub(crate) fn from_colorimetry(name: &str, size: Resolution) -> Codes {
+    let parsed = name.parse::<gst_video::VideoColorimetry>().ok();
+    let stated = parsed.map_or([0; 3], |colour| {
+        [
+            colour.primaries().to_iso(),
+            colour.transfer().to_iso(),
+            colour.matrix().to_iso(),
+        ]
+    });
 
-impl Colour {
-    /// Converts a GStreamer colorimetry to the code points of ISO/IEC 23091-2. Missing values get
-    /// the defaults that players assume for the frame size.
-    pub(crate) fn from_colorimetry(name: &str, size: Resolution) -> Self {
-        let parsed = name.parse::<gst_video::VideoColorimetry>().ok();
-        let iso = |value: u32| {
-            u16::try_from(value)
-                .ok()
-                .filter(|value| !matches!(value, 0 | 2))
-        };
-        let default = if is_hd(size) { 1 } else { 6 };
-        Self {
-            primaries: parsed
-                .as_ref()
-                .and_then(|colour| iso(colour.primaries().to_iso()))
-                .unwrap_or(default),
-            transfer: parsed
-                .as_ref()
-                .and_then(|colour| iso(colour.transfer().to_iso()))
-                .unwrap_or(default),
-            matrix: parsed
-                .as_ref()
-                .and_then(|colour| iso(colour.matrix().to_iso()))
-                .unwrap_or(default),
-        }
-    }
+    let default = if is_hd(size) { 1 } else { 6 };
+    let [primaries, transfer, matrix] = stated.map(|code| match u16::try_from(code) {
+        Ok(0 | 2) | Err(_) => default,
+        Ok(code) => code,
+    });
+    codes(primaries, transfer, matrix)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::jobs::ladder::pipeline::tests::probe;
+    use crate::base::fixtures::probe;
 
     fn check(height: u32, said: Codes, expected: &str) {
         let mut video = probe().video;
@@ -464,7 +369,7 @@ mod tests {
             ("2:3:0:0", (1280, 544), [1, 1, 1]),
             ("bt601", (1280, 544), [6, 6, 6]),
         ] {
-            let found = Colour::from_colorimetry(name, Resolution { width, height });
+            let found = from_colorimetry(name, Resolution { width, height });
             let found = [found.primaries, found.transfer, found.matrix];
             assert_eq!(found, expected, "{name} {width}x{height}");
         }

@@ -12,11 +12,10 @@
 
 use protocol::gpu::GpuEncoder;
 use protocol::media::{Rendition, Resolution, VideoCodec};
-use protocol::worker::Encoder;
+use protocol::worker::{Encoder, LadderTask, Urgency};
 
-use crate::base::pipeline::Pipeline;
-
-use crate::jobs::ladder::pipeline::KeyframeInterval;
+use super::nvenc_preset;
+use crate::base::pipeline::{Caps, Element, Pipeline, caps, chain, element};
 
 /// Longest keyframe interval that every hardware encoder accepts.
 pub(crate) const GOP_FRAMES_MAX: u32 = 1024;
@@ -24,9 +23,68 @@ pub(crate) const GOP_FRAMES_MAX: u32 = 1024;
 const NVENC_QUALITY: [u32; 3] = [21, 22, 24];
 /// Quantiser of an H.264 edit proxy from a hardware encoder.
 const INTRA_QUANTISER: u32 = 20;
-/// Makes an encoder ignore every keyframe request after the first, for the next 31 years.
-const IGNORE_REQUESTS: &str = " min-force-key-unit-interval=1000000000000000000";
-const H264_OUTPUT: &str = "h264parse ! video/x-h264,profile=high,stream-format=avc,alignment=au";
+/// The time after a keyframe in which an encoder ignores requests if it must ignore all: 31 years.
+const IGNORE_REQUESTS_NS: u64 = 1_000_000_000_000_000_000;
+
+/// Interval in frames between the IDR frames that the worker requests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct KeyframeInterval {
+    pub min: u32,
+    pub max: u32,
+}
+
+impl KeyframeInterval {
+    /// The interval between the IDR frames of `task`.
+    pub(crate) fn of(task: &LadderTask) -> Self {
+        // On-demand tasks always list their keyframes. If those are regular, the encoder needs the
+        // settings of the regular pieces, so that the parameter sets are the same.
+        let is_on_demand = matches!(task.urgency, Urgency::Prefetch | Urgency::Requested);
+        let gop = u64::from(task.gop_frames.max(1));
+        let gops = task.frames.start / gop..task.frames.end.div_ceil(gop);
+        let regular = gops.map(|number| number * gop);
+        if task.keys.is_empty() || (is_on_demand && task.keys.iter().copied().eq(regular)) {
+            Self::fixed(task.gop_frames)
+        } else {
+            Self::between(&task.keys, task.frames.end, task.gop_frames)
+        }
+    }
+
+    /// An IDR frame every `gop_frames` frames.
+    pub fn fixed(gop_frames: u32) -> Self {
+        let gop_frames = gop_frames.max(1);
+        Self {
+            min: gop_frames,
+            max: gop_frames,
+        }
+    }
+
+    /// IDR frames at `frames`, in a track that ends at `end`. They must be at least
+    /// [`KeyframeInterval::min_distance`] of `gop_frames` apart.
+    pub fn between(frames: &[u64], end: u64, gop_frames: u32) -> Self {
+        let ends = frames.iter().skip(1).copied().chain([end]);
+        let distances = frames.iter().zip(ends).map(|(from, to)| to - from);
+        let max = distances.max().unwrap_or(1);
+        let min = Self::min_distance(gop_frames);
+        Self {
+            min,
+            max: u32::try_from(max).unwrap_or(u32::MAX).max(min),
+        }
+    }
+
+    /// The interval in encoded frames when only every `step`-th frame is encoded.
+    pub(crate) fn every(self, step: u32) -> Self {
+        Self {
+            min: (self.min / step).max(1),
+            max: self.max.div_ceil(step),
+        }
+    }
+
+    /// Minimum distance in frames between requested keyframes: `gop_frames`, capped at the
+    /// encoder's look-ahead plus its delay.
+    pub fn min_distance(gop_frames: u32) -> u32 {
+        gop_frames.clamp(1, LOOK_AHEAD + ENCODER_DELAY)
+    }
+}
 
 /// How a hardware encoder spends its bit rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,11 +105,19 @@ pub(crate) fn software(
     rendition: &Rendition,
     keys: KeyframeInterval,
     threads: u16,
-) -> String {
+) -> Pipeline {
     match rendition.codec {
-        VideoCodec::H264 => x264(index, rendition, keys, threads),
+        VideoCodec::H264 => chain![x264(index, rendition, keys, threads), h264_output("high")],
         VideoCodec::Av1 => svt_av1(index, rendition, keys),
     }
+}
+
+/// H.264 with its parameter sets in the caps, and one frame in each buffer.
+pub(crate) fn h264_output(profile: &str) -> Caps {
+    caps("video/x-h264")
+        .with("profile", profile)
+        .with("stream-format", "avc")
+        .with("alignment", "au")
 }
 
 /// The most threads with which x264 outputs a keyframe before the next one is requested, `frames`
@@ -65,58 +131,89 @@ pub(crate) fn threads_max(frames: u64) -> u16 {
 /// requests, `keys` must be a fixed interval.
 ///
 /// B-frames are disabled, because drivers differ in how they place them around a requested
-/// keyframe. `gpu::setup` replaces NVENC's legacy preset where a current one is available.
+/// keyframe.
 pub(crate) fn hardware(
     encoder: &GpuEncoder,
     index: usize,
     rendition: &Rendition,
     keys: KeyframeInterval,
     rate_control: RateControl,
-) -> String {
-    let (gop, requests) = if encoder.keyframes_on_request {
+) -> Pipeline {
+    let mut element = hardware_element(encoder, index);
+    let gop = if encoder.keyframes_on_request {
         // The encoder's own interval is so long that it is never reached.
-        (keys.max.saturating_mul(4).clamp(8, GOP_FRAMES_MAX), "")
+        keys.max.saturating_mul(4).clamp(8, GOP_FRAMES_MAX)
     } else {
-        (keys.max, IGNORE_REQUESTS)
+        element = element.set("min-force-key-unit-interval", IGNORE_REQUESTS_NS);
+        keys.max
     };
+
     let kbps = rendition.video_kbps;
     // The target is given in percent of the maximum. Quality level 0 leaves the choice to NVENC.
     let (max_kbps, percent, quality) = match rate_control {
         RateControl::Quality => (kbps, 85, NVENC_QUALITY[size_class(rendition)]),
         RateControl::Average => (kbps.saturating_mul(3) / 2, 66, 0),
     };
-    let kbps = u64::from(max_kbps) * percent / 100;
-    let nvenc = format!(
-        "preset=hq bitrate={kbps} max-bitrate={max_kbps} vbv-buffer-size={} const-quality={quality} spatial-aq=true gop-size={gop} aud=false",
-        max_kbps.saturating_mul(2),
-    );
-    let settings = match encoder.kind {
-        Encoder::Nv => format!("rc-mode=vbr {nvenc} bframes=0"),
-        Encoder::NvCuda => format!("rate-control=vbr {nvenc} b-frames=0"),
-        Encoder::Va | Encoder::VaLowPower => format!(
-            "rate-control=vbr bitrate={kbps} target-percentage={percent} target-usage=4 mbbrc=enabled key-int-max={gop} b-frames=0 aud=false"
-        ),
-        Encoder::Qsv => format!(
-            "rate-control=vbr bitrate={kbps} max-bitrate={max_kbps} target-usage=4 gop-size={gop} idr-interval=0 b-frames=0"
-        ),
-        Encoder::X264 | Encoder::SvtAv1 => unreachable!("a GPU has no software encoder"),
+    let element = element.set("bitrate", u64::from(max_kbps) * percent / 100);
+
+    let element = match encoder.kind {
+        Encoder::Nv | Encoder::NvCuda => element
+            .set(rate_property(encoder), "vbr")
+            .set("max-bitrate", max_kbps)
+            .set("vbv-buffer-size", max_kbps.saturating_mul(2))
+            .set("const-quality", quality)
+            .set("spatial-aq", true)
+            .set("gop-size", gop)
+            .set("aud", false),
+        Encoder::Qsv => element
+            .set("rate-control", "vbr")
+            .set("max-bitrate", max_kbps)
+            .set("target-usage", 4)
+            .set("gop-size", gop),
+        _ => element
+            .set("rate-control", "vbr")
+            .set("target-percentage", percent)
+            .set("target-usage", 4)
+            .set("mbbrc", "enabled")
+            .set("key-int-max", gop)
+            .set("aud", false),
     };
-    let (element, name) = (&encoder.element, Pipeline::encoder(index));
-    format!("{element} name={name} {settings}{requests} ! {H264_OUTPUT}")
+    chain![element, "h264parse", h264_output("high")]
 }
 
 /// The elements that encode every NV12 frame as an IDR frame with a constant quantiser, for an edit
 /// proxy.
-pub(crate) fn hardware_intra(encoder: &GpuEncoder, index: usize) -> String {
-    let qp = INTRA_QUANTISER;
-    let settings = match encoder.kind {
-        Encoder::Nv => format!("preset=hq rc-mode=constqp qp-const={qp} gop-size=1 bframes=0"),
-        Encoder::NvCuda => format!("preset=hq rate-control=cqp qp-i={qp} gop-size=1 b-frames=0"),
-        Encoder::Qsv => format!("rate-control=cqp qp-i={qp} gop-size=1 idr-interval=0 b-frames=0"),
-        _ => format!("rate-control=cqp qpi={qp} key-int-max=1 b-frames=0"),
+pub(crate) fn hardware_intra(encoder: &GpuEncoder, index: usize) -> Pipeline {
+    let (mode, quantiser, interval) = match encoder.kind {
+        Encoder::Nv => ("constqp", "qp-const", "gop-size"),
+        Encoder::NvCuda | Encoder::Qsv => ("cqp", "qp-i", "gop-size"),
+        _ => ("cqp", "qpi", "key-int-max"),
     };
-    let (element, name) = (&encoder.element, Pipeline::encoder(index));
-    format!("{element} name={name} {settings} aud=false ! {H264_OUTPUT}")
+    let element = hardware_element(encoder, index)
+        .set(rate_property(encoder), mode)
+        .set(quantiser, INTRA_QUANTISER)
+        .set(interval, 1)
+        .set("aud", false);
+    chain![element, "h264parse", h264_output("high")]
+}
+
+/// The encoder without B-frames, and with no I-frames other than IDR frames.
+fn hardware_element(encoder: &GpuEncoder, index: usize) -> Element {
+    let element = element(&encoder.element).named(Pipeline::encoder(index));
+    let nvenc = |element: Element| element.set("preset", "hq").on_build(nvenc_preset::update);
+    match encoder.kind {
+        Encoder::Nv => nvenc(element).set("bframes", 0),
+        Encoder::NvCuda => nvenc(element).set("b-frames", 0),
+        Encoder::Qsv => element.set("idr-interval", 0).set("b-frames", 0),
+        _ => element.set("b-frames", 0),
+    }
+}
+
+const fn rate_property(encoder: &GpuEncoder) -> &'static str {
+    match encoder.kind {
+        Encoder::Nv => "rc-mode",
+        _ => "rate-control",
+    }
 }
 
 /// Whether every hardware encoder accepts frames of this size.
@@ -144,18 +241,6 @@ const QUALITY: [u32; 3] = [18, 19, 21];
 /// fuller start would exceed the bit rate unless the difference is repaid: see `boundary`.
 pub(super) const BUFFER_MS: u32 = 2000;
 pub(super) const INITIAL_BUFFER_MS: u32 = 800;
-const RATE_CONTROL: &str = " pass=qual quantizer=";
-
-/// Switches x264 from CRF to CBR, so that it uses the full bit rate even for simple content.
-pub(crate) fn at_fixed_rate(text: &str) -> String {
-    match text.split_once(RATE_CONTROL) {
-        Some((before, after)) => {
-            let after = after.trim_start_matches(|c: char| c.is_ascii_digit());
-            format!("{before} pass=cbr{after}")
-        }
-        None => text.to_owned(),
-    }
-}
 
 /// Settings that match the quality of x264's `veryfast` preset at 60 % of its cost:
 ///
@@ -177,7 +262,12 @@ pub(crate) fn at_fixed_rate(text: &str) -> String {
 ///
 /// IDR frames are inserted only where the worker requests them, at the same positions in every
 /// rendition, because `key-int-max` and `min-keyint` exceed the requested interval.
-fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u16) -> String {
+pub(super) fn x264(
+    index: usize,
+    rendition: &Rendition,
+    keys: KeyframeInterval,
+    threads: u16,
+) -> Element {
     // At a few frames per second, a GOP is shorter than the encoder's delay, and requests would be
     // lost. x264 then counts the frames itself.
     let keyint_max = if keys.min == keys.max && keys.max < ENCODER_DELAY {
@@ -202,12 +292,22 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
     let ahead = (keys.min / 2)
         .max(keys.min.saturating_sub(ENCODER_DELAY))
         .clamp(1, LOOK_AHEAD);
-    format!(
-        "x264enc name={}{RATE_CONTROL}{} bitrate={kbps} vbv-buf-capacity={BUFFER_MS} speed-preset=superfast threads={threads} key-int-max={keyint_max} aud=false option-string=\"mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init={}:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:min-keyint={keyint_min}:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
-        Pipeline::encoder(index),
-        QUALITY[size],
-        f64::from(INITIAL_BUFFER_MS) / f64::from(BUFFER_MS),
-    )
+    let initial = f64::from(INITIAL_BUFFER_MS) / f64::from(BUFFER_MS);
+    let options = format!(
+        "mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init={initial}:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:min-keyint={keyint_min}:open-gop=0",
+    );
+
+    element("x264enc")
+        .named(Pipeline::encoder(index))
+        .set("pass", "qual")
+        .set("quantizer", QUALITY[size])
+        .set("bitrate", kbps)
+        .set("vbv-buf-capacity", BUFFER_MS)
+        .set("speed-preset", "superfast")
+        .set("threads", threads)
+        .set("key-int-max", keyint_max)
+        .set("aud", false)
+        .set("option-string", options)
 }
 
 /// SVT-AV1 preset and CRF for small, medium and large frames. With SVT-AV1 2.3, the SSIM is at most
@@ -222,14 +322,19 @@ pub(super) fn av1_settings(rendition: &Rendition) -> (u32, u32) {
 }
 
 /// Settings for SVT-AV1. As with x264, keyframes are inserted only where the worker requests them.
-fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
-    let keyint_max = keys.max.saturating_mul(4).max(8);
+fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> Pipeline {
     let (preset, quality) = av1_settings(rendition);
-    format!(
-        "svtav1enc name={} preset={preset} crf={quality} intra-period-length={keyint_max} parameters-string=\"{}\" ! av1parse ! video/x-av1,stream-format=obu-stream,alignment=tu",
-        Pipeline::encoder(index),
-        av1_parameters(rendition.video_kbps),
-    )
+    let encoder = element("svtav1enc")
+        .named(Pipeline::encoder(index))
+        .set("preset", preset)
+        .set("crf", quality)
+        .set("intra-period-length", keys.max.saturating_mul(4).max(8))
+        .set("parameters-string", av1_parameters(rendition.video_kbps));
+
+    let output = caps("video/x-av1")
+        .with("stream-format", "obu-stream")
+        .with("alignment", "tu");
+    chain![encoder, "av1parse", output]
 }
 
 /// SVT-AV1's own options for one thread and at most `kbps`. The element ignores its `max-bitrate`

@@ -12,10 +12,9 @@ use protocol::failure::Failure;
 use protocol::media::{FrameRange, Rendition};
 use protocol::worker::Encoder;
 
-use super::encoder::{LOOK_AHEAD, av1_parameters, av1_settings};
+use super::encoder::{KeyframeInterval, LOOK_AHEAD, av1_parameters, av1_settings};
 use super::gop::SegmentGrid;
 use crate::base::pipeline::{Pipeline, Running};
-use crate::jobs::ladder::pipeline::KeyframeInterval;
 
 /// x264's VBV buffer during a short GOP, in milliseconds. x264 keeps its buffer half full, so a
 /// smaller one frees the bits of about half a second, once.

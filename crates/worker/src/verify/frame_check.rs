@@ -21,14 +21,11 @@ use crate::write::output::Output;
 /// Fingerprints raw frames on their way to the encoders.
 #[derive(Debug)]
 pub(crate) struct FrameCheck {
-    /// Keep the fingerprint of every frame, not only of the brightest one that starts a GOP.
-    all: bool,
     recorded: Mutex<Recorded>,
 }
 
 #[derive(Debug, Default)]
 struct Recorded {
-    fingerprints: Vec<Fingerprint>,
     gop: Option<u64>,
     /// The brightest frame that starts a GOP, with its presentation time in nanoseconds.
     brightest: Option<(u64, Fingerprint)>,
@@ -39,11 +36,9 @@ impl FrameCheck {
     /// nanoseconds.
     pub(crate) fn attach(
         pad: &gst::Pad,
-        all: bool,
         gop: impl Fn(u64) -> u64 + Send + Sync + 'static,
     ) -> Arc<Self> {
         let frame_check = Arc::new(Self {
-            all,
             recorded: Mutex::default(),
         });
         let in_probe = Arc::clone(&frame_check);
@@ -61,27 +56,17 @@ impl FrameCheck {
 
     fn record_frame(&self, pad: &gst::Pad, buffer: &gst::BufferRef, at_ns: u64, gop: u64) {
         let mut recorded = self.recorded.lock();
-        let starts_gop = recorded.gop.replace(gop) != Some(gop);
-        if !starts_gop && !self.all {
+        if recorded.gop.replace(gop) == Some(gop) {
             return;
         }
         let Some(fingerprint) = Fingerprint::at_pad(pad, buffer) else {
             return;
         };
+
         let previous = recorded.brightest.as_ref();
-        if starts_gop
-            && previous.is_none_or(|(_, previous)| previous.brightest() < fingerprint.brightest())
-        {
+        if previous.is_none_or(|(_, previous)| previous.brightest() < fingerprint.brightest()) {
             recorded.brightest = Some((at_ns, fingerprint));
         }
-        if self.all {
-            recorded.fingerprints.push(fingerprint);
-        }
-    }
-
-    /// Fingerprints of all frames in their order, if they were requested.
-    pub(crate) fn fingerprints(&self) -> Vec<Fingerprint> {
-        std::mem::take(&mut self.recorded.lock().fingerprints)
     }
 
     /// Decodes, in each of `tracks`, the keyframe that was encoded from the brightest frame, and

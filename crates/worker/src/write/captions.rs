@@ -20,6 +20,15 @@ const USER_DATA_T35: usize = 4;
 /// identifier and the `cc_data` type code (ATSC A/53 part 4, 6.2.3).
 const ATSC_CAPTIONS: [u8; 8] = [0xb5, 0, 0x31, b'G', b'A', b'9', b'4', 3];
 
+/// The H.264 sample `data` of `buffer`, with the closed captions of its source frame. Most hardware
+/// encoders pass them on as metadata but do not write them.
+pub(crate) fn with_captions(buffer: &gst::BufferRef, data: &[u8]) -> Vec<u8> {
+    let metas = buffer.iter_meta::<gst_video::VideoCaptionMeta>();
+    let metas = metas.filter(|meta| meta.caption_type() == gst_video::VideoCaptionType::Cea708Raw);
+    let cc_data: Vec<u8> = metas.flat_map(|meta| meta.data().to_vec()).collect();
+    insert(data, &cc_data)
+}
+
 /// The captions found so far.
 #[derive(Debug, Default)]
 pub(crate) struct Captions {

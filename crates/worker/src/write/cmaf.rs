@@ -40,6 +40,16 @@ pub struct Colour {
     pub matrix: u16,
 }
 
+impl From<protocol::media::probe::Colour> for Colour {
+    fn from(colour: protocol::media::probe::Colour) -> Self {
+        Self {
+            primaries: colour.primaries,
+            transfer: colour.transfer,
+            matrix: colour.matrix,
+        }
+    }
+}
+
 /// The decoder configuration of a video track.
 #[derive(Debug, Clone, Copy)]
 pub enum Coding<'a> {

@@ -204,6 +204,24 @@ fn pieces_are_padded_bt709_with_one_init_segment() {
     assert_eq!(inits.len(), 1);
 }
 
+/// The sRGB value 0.25 has the light of 0.29 on a BT.1886 display.
+#[test]
+fn an_srgb_item_keeps_its_light() {
+    let folder = tempfile::tempdir().unwrap();
+    for (transfer, expected) in [("iec61966-2-1", 79), ("bt709", 71)] {
+        let options = format!(
+            "-f lavfi -i color=s=128x72:d=1,geq=lum=71:cb=128:cr=128 -c:v libx264 -x264-params colorprim=bt709:transfer={transfer}:colormatrix=bt709"
+        );
+        let path = made(folder.path(), "a.mp4", &options);
+        let task = piece(&probe(&path).unwrap(), 3..4, SIZE, rate("25"));
+
+        let frame = Rendered::piece(&path, &task).decoded("-frames:v 1 -f rawvideo");
+
+        let luma = frame[36 * 128 + 64];
+        assert!(luma.abs_diff(expected) <= 1, "{transfer}: {luma}");
+    }
+}
+
 #[test]
 fn audio_has_exactly_the_samples_of_the_item() {
     let folder = tempfile::tempdir().unwrap();

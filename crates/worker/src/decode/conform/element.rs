@@ -1,30 +1,52 @@
 //! The GStreamer element that conforms decoded frames.
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use gst::glib;
 use gst::prelude::*;
 use gst::subclass::prelude::*;
 use gst_video::{VideoInfo, VideoInterlaceMode};
 use parking_lot::Mutex;
-use protocol::media::Resolution;
+use protocol::media::probe::VideoTrack;
 
-use super::alpha::{self, Operation};
 use super::fields::Fields;
-use super::fit::{Padder, Shape};
+use super::{Shape, can_have_field_images};
+use crate::base::pipeline::{self, internal, own_element};
 use crate::base::subclass::describe_element;
+use crate::decode::elements::is_progressive;
+use crate::source::codec::states_field_order;
 
-const NUMBERS: [&str; 4] = ["width", "height", "par-n", "par-d"];
-const FLAGS: [&str; 8] = [
-    "stream-par",
-    "composite",
-    "unpremultiply",
-    "full-range",
-    "interlaced",
-    "top-first",
-    "frame-flags",
-    "weave",
-];
+/// The element for the frames of `video`.
+pub(crate) fn element(video: &VideoTrack) -> pipeline::Element {
+    let is_interlaced = !is_progressive(video);
+    let settings = Settings {
+        shape: Shape::of(video),
+        has_stream_aspect: video.geometry.has_stream_aspect,
+        fields: Fields {
+            is_interlaced,
+            is_top_first: video.field_order == "tff",
+            trusts_flags: is_interlaced && states_field_order(&video.codec),
+        },
+        weaves: can_have_field_images(video),
+    };
+
+    own_element("reelmeshconform", Conform::static_type).on_build(move |element| {
+        let conform = element.downcast_ref::<Conform>();
+        let conform = conform.ok_or_else(|| internal("the conform element has another type"))?;
+        conform.imp().settings.get_or_init(|| settings);
+        Ok(())
+    })
+}
+
+/// What the probe found.
+#[derive(Debug, Clone, Copy)]
+struct Settings {
+    shape: Shape,
+    has_stream_aspect: bool,
+    fields: Fields,
+    /// Whether a frame can be stored as two images.
+    weaves: bool,
+}
 
 glib::wrapper! {
     pub(crate) struct Conform(ObjectSubclass<Element>) @extends gst::Element, gst::Object;
@@ -34,15 +56,14 @@ glib::wrapper! {
 pub(crate) struct Element {
     sink: gst::Pad,
     source: gst::Pad,
-    /// The values of the properties [`NUMBERS`] and [`FLAGS`].
-    properties: Mutex<([u32; 4], [bool; 8])>,
+    settings: OnceLock<Settings>,
     /// `None` before the first caps.
     work: Mutex<Option<Work>>,
 }
 
 /// What is done to the frames of the current caps.
 struct Work {
-    /// The format of whole frames, before they are padded.
+    /// The format of whole frames.
     input: VideoInfo,
     fields: Fields,
     /// The format of the images, if each is one field of a frame.
@@ -50,9 +71,6 @@ struct Work {
     /// The image that waits for the second field of its frame.
     first_field: Option<gst::Buffer>,
     is_on_gpu: bool,
-    operation: Option<Operation>,
-    is_full_range: bool,
-    padder: Option<Padder>,
 }
 
 #[glib::object_subclass]
@@ -82,31 +100,13 @@ impl ObjectSubclass for Element {
         Self {
             sink: sink.build(),
             source: pad("src").build(),
-            properties: Mutex::default(),
+            settings: OnceLock::new(),
             work: Mutex::default(),
         }
     }
 }
 
 impl ObjectImpl for Element {
-    fn properties() -> &'static [glib::ParamSpec] {
-        static PROPERTIES: LazyLock<Vec<glib::ParamSpec>> = LazyLock::new(|| {
-            let numbers = NUMBERS.map(|it| glib::ParamSpecUInt::builder(it).write_only().build());
-            let flags = FLAGS.map(|it| glib::ParamSpecBoolean::builder(it).write_only().build());
-            numbers.into_iter().chain(flags).collect()
-        });
-        &PROPERTIES
-    }
-
-    fn set_property(&self, id: usize, value: &glib::Value, _: &glib::ParamSpec) {
-        let (numbers, flags) = &mut *self.properties.lock();
-        // Ids count from 1, in the order of `properties`.
-        match numbers.get_mut(id - 1) {
-            Some(number) => *number = value.get().unwrap_or_default(),
-            None => flags[id - 1 - NUMBERS.len()] = value.get().unwrap_or_default(),
-        }
-    }
-
     fn constructed(&self) {
         self.parent_constructed();
         for pad in [&self.sink, &self.source] {
@@ -123,7 +123,7 @@ impl ElementImpl for Element {
     describe_element! {
         name: "Conform",
         class: "Filter/Converter/Video",
-        description: "Composites frames over black, and gives them one size and field order",
+        description: "Gives frames one field order",
         sink: gst::Caps::new_any(),
         src: gst::Caps::new_any(),
     }
@@ -167,118 +167,81 @@ impl Element {
             return gst::Pad::query_default(&self.sink, Some(&*self.obj()), query);
         }
         // Downstream's buffer pools are of use only for frames that pass through.
-        let passes_through = self.work.lock().as_ref().is_none_or(Work::passes_through);
-        passes_through && self.source.peer_query(query)
+        let weaves = self
+            .work
+            .lock()
+            .as_ref()
+            .is_some_and(|it| it.field_image.is_some());
+        !weaves && self.source.peer_query(query)
     }
 
     /// The output caps for `caps`, and the work on their frames. Returns `None` if frames in a GPU's
     /// memory need padding. The job then fails, and is repeated in software.
     fn plan(&self, caps: &gst::CapsRef) -> Option<(gst::Caps, Work)> {
-        let ([width, height, par_n, par_d], flags) = *self.properties.lock();
-        let [
-            has_stream_aspect,
-            composites,
-            unpremultiplies,
-            is_full_range,
-            is_interlaced,
-            is_top_first,
-            trusts_flags,
-            weaves,
-        ] = flags;
-        let fields = Fields {
-            is_interlaced,
-            is_top_first,
-            trusts_flags,
-        };
-        let operation = match (composites, unpremultiplies) {
-            (true, _) => Some(Operation::Composite),
-            (_, true) => Some(Operation::Unpremultiply),
-            _ => None,
-        };
-        let target = Shape {
-            size: Resolution { width, height },
-            pixel_aspect: (par_n, par_d),
-        };
-        let number = |value: u32| i32::try_from(value).ok();
+        let settings = self.settings.get()?;
+        let (shape, fields) = (settings.shape, settings.fields);
+        let image = VideoInfo::from_caps(caps).ok()?;
+        let is_woven = settings.weaves && image.height() * 2 == shape.size.height;
 
-        let input = VideoInfo::from_caps(caps).ok()?;
-        let is_field = input.interlace_mode() == VideoInterlaceMode::Alternate;
-        let is_woven = weaves && input.height() * 2 == height;
-        let mut output = if is_field {
-            field_as_frame(caps, input.height().div_ceil(2))?
-        } else {
-            caps.to_owned()
+        let mut output = match image.interlace_mode() {
+            VideoInterlaceMode::Alternate => field_as_frame(caps, &image, shape.pixel_aspect)?,
+            _ => caps.to_owned(),
         };
-        let field_image = is_woven.then(|| input.clone());
         if is_woven {
-            output.make_mut().set("height", number(height)?);
+            output
+                .make_mut()
+                .set("height", shape.size.height.cast_signed());
+            output
+                .make_mut()
+                .set("pixel-aspect-ratio", fraction(shape.pixel_aspect));
         }
         fields.label(output.make_mut());
 
-        let par = input.par();
-        let frame = Shape {
-            size: Resolution {
-                width: input.width(),
-                height: if is_woven { height } else { input.height() },
-            },
-            pixel_aspect: (par.numer().unsigned_abs(), par.denom().unsigned_abs()),
-        };
-        let is_resized = frame.size != target.size;
-        let inner = if is_resized || has_stream_aspect {
-            frame.within(target)
-        } else {
-            target.size
-        };
         let input = VideoInfo::from_caps(&output).ok()?;
         let is_on_gpu = output
             .features(0)
             .is_some_and(|it| !it.contains(gst::CAPS_FEATURE_MEMORY_SYSTEM_MEMORY));
-        let padder = match (inner != target.size, is_on_gpu) {
-            (true, true) => return None,
-            (false, _) if is_on_gpu || !(is_resized || is_field) => None,
-            _ => {
-                let padded = output.make_mut();
-                padded.set("width", number(width)?);
-                padded.set("height", number(height)?);
-                let par = gst::Fraction::new(number(par_n)?, number(par_d)?);
-                padded.set("pixel-aspect-ratio", par);
-                Some(Padder::new(
-                    &input,
-                    inner,
-                    VideoInfo::from_caps(&output).ok()?,
-                )?)
-            }
-        };
+        let filled = shape.filled_by(Shape::of_frames(&input), settings.has_stream_aspect);
+        if is_on_gpu && filled != shape.size {
+            return None;
+        }
+
         let work = Work {
             input,
             fields,
-            field_image,
+            field_image: is_woven.then_some(image),
             first_field: None,
             is_on_gpu,
-            operation,
-            is_full_range,
-            padder,
         };
         Some((output, work))
     }
 }
 
-/// Describes the fields with `caps`, which have `height` rows each, as frames.
-fn field_as_frame(caps: &gst::CapsRef, height: u32) -> Option<gst::Caps> {
+/// Describes single fields as frames whose pixels are twice as high.
+fn field_as_frame(
+    caps: &gst::CapsRef,
+    info: &VideoInfo,
+    (across, down): (u32, u32),
+) -> Option<gst::Caps> {
     let mut features = caps.features(0)?.to_owned();
     features.remove("format:Interlaced");
     let mut frame = caps.to_owned();
     frame.make_mut().set_features(0, Some(features));
+
     let fields = frame.make_mut().structure_mut(0)?;
-    fields.set("height", i32::try_from(height).ok()?);
+    fields.set("height", info.height().div_ceil(2).cast_signed());
+    fields.set(
+        "pixel-aspect-ratio",
+        fraction((across, down.checked_mul(2)?)),
+    );
     Some(frame)
 }
 
-impl Work {
-    const fn passes_through(&self) -> bool {
-        self.operation.is_none() && self.padder.is_none() && self.field_image.is_none()
-    }
+fn fraction((num, den): (u32, u32)) -> gst::Fraction {
+    gst::Fraction::new(num.cast_signed(), den.cast_signed())
+}
 
+impl Work {
     fn apply(&mut self, mut buffer: gst::Buffer) -> Option<gst::Buffer> {
         if let Some((first, image)) = self.first_field.take().zip(self.field_image.as_ref()) {
             buffer = self.fields.weave([&first, &buffer], image, &self.input)?;
@@ -288,13 +251,6 @@ impl Work {
             buffer = self.fields.shift(&buffer, &self.input)?;
         }
         self.fields.flag(&mut buffer);
-
-        if let Some(operation) = self.operation {
-            alpha::apply(operation, &mut buffer, &self.input, self.is_full_range)?;
-        }
-        match &self.padder {
-            Some(padder) => padder.pad(&buffer, &self.input),
-            None => Some(buffer),
-        }
+        Some(buffer)
     }
 }

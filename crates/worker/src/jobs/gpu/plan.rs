@@ -10,17 +10,17 @@
 )]
 
 use protocol::gpu::{Api, Decoder, Gpu, GpuEncoder, Stages};
-use protocol::media::probe::{Alpha, VideoTrack};
+use protocol::media::probe::{Alpha, Colour, VideoTrack};
 use protocol::media::{Rendition, Resolution, VideoCodec};
-use protocol::preset::EditCodec;
-use protocol::subclip::Mode;
-use protocol::worker::{FileStep, LadderTask, ProxyTask, SubclipOutput, Task};
+use protocol::worker::{LadderTask, Task};
 
+use super::elements::{NV12, Scaler};
 use crate::decode::colour;
+use crate::decode::elements::is_progressive;
 use crate::encode::encoder::{GOP_FRAMES_MAX, supports_size};
-use crate::jobs::ladder::pipeline::{is_progressive, needs_tone_mapping};
-use crate::jobs::subclip;
+use crate::jobs::file;
 use crate::source::codec;
+use crate::stage::needs_tone_mapping;
 
 /// Smallest width and height that every hardware decoder accepts.
 const DECODER_SIDE_MIN: u32 = 144;
@@ -29,19 +29,7 @@ const DECODER_SIDE_MIN: u32 = 144;
 pub fn stages(task: &Task, gpu: &Gpu) -> Stages {
     match task {
         Task::Ladder(task) => LadderPlan::new(task, &task.renditions, gpu).stages(),
-        Task::Subclip(task) if subclip::pipeline::can_use_gpu(task) => {
-            let task = subclip::pipeline::ladder_task(&task.probe, task);
-            LadderPlan::new(&task, &task.renditions, gpu).stages()
-        }
-        Task::Proxy(task) => {
-            let plan = ProxyPlan::new(task, gpu);
-            Stages {
-                decode: plan.decoder.is_some(),
-                scale: plan.scale.is_some(),
-                sessions: plan.encoder.is_some().into(),
-                ..Stages::default()
-            }
-        }
+        Task::File(task) => file::gpu::stages(task, gpu),
         _ => Stages::default(),
     }
 }
@@ -55,32 +43,10 @@ pub fn unused_because(task: &Task, gpu: &Gpu) -> Option<String> {
         Task::Ladder(task) if !task.renditions.is_empty() => {
             (&task.probe, true, no_ladder_encoder(task, gpu))
         }
-        Task::Subclip(task) if subclip::pipeline::can_use_gpu(task) => {
-            let ladder = subclip::pipeline::ladder_task(&task.probe, task);
-            (&task.probe, true, no_ladder_encoder(&ladder, gpu))
-        }
-        Task::Subclip(task) if task.output == SubclipOutput::Piece => {
-            return unused("all pieces of a subclip need the same encoder");
-        }
-        _ if task.is_join() => return unused("this job encodes no video"),
-        Task::Subclip(task) if task.output != SubclipOutput::ByMode => {
-            return unused(
-                "pulls, and subclips with a preset or the original's quality, are made in software",
-            );
-        }
-        Task::Subclip(task) if task.mode == Mode::Smart && task.probe.video.codec == "h264" => {
-            return unused("only x264 can match the frames that a smart subclip copies");
-        }
-        Task::Proxy(task) if task.preset.codec.is_review() => {
-            return unused("review files are encoded with x264");
-        }
-        Task::Proxy(task) if task.preset.codec.is_master() => {
-            return unused("master codecs need the precision of the software scaler");
-        }
-        Task::Proxy(task) => {
-            let reason = proxy_encoder(task, gpu).err();
-            (&task.probe, false, reason.unwrap_or_default())
-        }
+        Task::File(task) => match file::gpu::unused_because(task, gpu) {
+            Ok(encoding) => (&task.probe, false, encoding),
+            Err(reason) => return unused(reason),
+        },
         Task::StringoutPiece(_) => {
             return unused("the pieces of a string-out are all encoded with x264");
         }
@@ -114,31 +80,14 @@ fn ladder_encoder<'a>(task: &LadderTask, gpu: &'a Gpu) -> Result<&'a GpuEncoder,
     }
 }
 
-/// The encoder of `gpu` for an edit proxy, or the reason why there is none.
-fn proxy_encoder<'a>(task: &ProxyTask, gpu: &'a Gpu) -> Result<&'a GpuEncoder, &'static str> {
-    if task.preset.codec != EditCodec::H264Intra {
-        return Err("the GPU encodes only H.264");
-    }
-    if task.step != FileStep::Whole {
-        return Err("all pieces of a file need the same encoder");
-    }
-    if !is_progressive(&task.probe.video) {
-        return Err("a proxy stays interlaced, and the GPU encodes only progressive video");
-    }
-    if !supports_size(task.size) {
-        return Err("the GPU's encoder doesn't support the proxy's frame size");
-    }
-    available_encoder(gpu)
-}
-
-fn available_encoder(gpu: &Gpu) -> Result<&GpuEncoder, &'static str> {
+pub(crate) fn available_encoder(gpu: &Gpu) -> Result<&GpuEncoder, &'static str> {
     let encoder = gpu.encoder.as_ref().filter(|encoder| encoder.sessions > 0);
     encoder.ok_or("the GPU has no encoder available")
 }
 
 /// The decoder of `gpu` for `video`, or the reason why there is none. Interlaced video is decoded
 /// only if the task `deinterlaces` it and the GPU can do that too.
-fn decoder<'a>(
+pub(crate) fn decoder<'a>(
     video: &VideoTrack,
     gpu: &'a Gpu,
     deinterlaces: bool,
@@ -190,7 +139,7 @@ pub(super) fn source_name(codec: &str, bit_depth: u8, chroma: &str) -> String {
 }
 
 /// The scaler of `gpu` for frames from one of its decoders.
-pub(super) fn scaler<'a>(gpu: &'a Gpu, decoder: &Decoder) -> Option<&'a str> {
+pub(crate) fn scaler<'a>(gpu: &'a Gpu, decoder: &Decoder) -> Option<&'a str> {
     let scale = gpu.filters.scale.as_deref()?;
     match decoder.bit_depth {
         8 => Some(scale),
@@ -210,15 +159,15 @@ pub(super) fn needs_colour_conversion(video: &VideoTrack) -> bool {
 #[derive(Debug)]
 pub(crate) struct LadderPlan<'a> {
     pub(super) api: Api,
-    pub(super) decoder: Option<&'a Decoder>,
+    pub(crate) decoder: Option<&'a Decoder>,
     pub(super) deinterlace: Option<&'a str>,
-    /// Scales the source to the top rendition.
+    /// Scales the decoder's frames to the top rendition.
     pub(super) scale_source: Option<&'a str>,
     pub(super) rotate: Option<&'a str>,
     /// Scales the top rendition to the lower ones.
-    pub(super) scale: Option<&'a str>,
+    scale: Option<&'a str>,
     /// The encoder of each rendition of the ladder.
-    pub(super) encoders: Vec<Option<&'a GpuEncoder>>,
+    pub(crate) encoders: Vec<Option<&'a GpuEncoder>>,
 }
 
 impl<'a> LadderPlan<'a> {
@@ -232,18 +181,13 @@ impl<'a> LadderPlan<'a> {
             .ok()
             .filter(|_| !ladder.is_empty());
         let scale = filters.scale.as_deref().filter(|_| encodes);
-        let scale_source = match decoder {
-            Some(decoder) => scaler(gpu, decoder),
-            // Tone mapping follows scaling on the CPU, and would need a second upload.
-            None => {
-                scale.filter(|_| !needs_tone_mapping(video) && video.coded == video.coded.even())
-            }
-        };
         // Only the CPU crops and mirrors, and it does so before the frames are scaled.
-        let scale_source = scale_source.filter(|_| video.geometry.is_identity());
-        // Frames that are downloaded anyway are rotated on the CPU, where they have 8 bits.
-        let is_downloaded = decoder.is_some() && needs_colour_conversion(video);
-        let rotates = video.rotation != 0 && scale_source.is_some() && !is_downloaded;
+        let scale_source = decoder
+            .filter(|_| video.geometry.is_identity())
+            .and_then(|decoder| scaler(gpu, decoder));
+        // Frames that are downloaded anyway are rotated on the CPU.
+        let rotates =
+            video.rotation != 0 && scale_source.is_some() && !needs_colour_conversion(video);
         let deinterlaces = decoder.is_some() && !is_progressive(video);
         Self {
             api: gpu.api,
@@ -254,6 +198,16 @@ impl<'a> LadderPlan<'a> {
             scale,
             encoders,
         }
+    }
+
+    /// The scaler for the renditions' frames, which have `colour`.
+    pub(crate) fn scaler(&self, colour: Colour) -> Option<Scaler<'a>> {
+        Some(Scaler {
+            api: self.api,
+            element: self.scale.or(self.scale_source)?,
+            format: NV12,
+            colour,
+        })
     }
 
     pub(crate) fn stages(&self) -> Stages {
@@ -292,7 +246,7 @@ fn encoders<'a>(
 }
 
 /// The distance between the keyframes of `task`, if it is constant from the first frame on.
-pub(super) fn fixed_interval(task: &LadderTask) -> Option<u32> {
+pub(crate) fn fixed_interval(task: &LadderTask) -> Option<u32> {
     let (start, end) = (task.frames.start, task.frames.end);
     let interval = match task.keys.as_slice() {
         [] => Some(u64::from(task.gop_frames)).filter(|gop| start.is_multiple_of(*gop))?,
@@ -303,36 +257,6 @@ pub(super) fn fixed_interval(task: &LadderTask) -> Option<u32> {
     let is_even = task.keys.is_empty() || (start..end).step_by(step).eq(task.keys.iter().copied());
     let interval = u32::try_from(interval).ok()?;
     (is_even && interval <= GOP_FRAMES_MAX).then_some(interval)
-}
-
-/// The GPU's element for each stage of an edit proxy.
-#[derive(Debug)]
-pub(crate) struct ProxyPlan<'a> {
-    pub(crate) api: Api,
-    pub(crate) decoder: Option<&'a Decoder>,
-    pub(crate) scale: Option<&'a str>,
-    pub(crate) encoder: Option<&'a GpuEncoder>,
-}
-
-impl<'a> ProxyPlan<'a> {
-    pub(crate) fn new(task: &ProxyTask, gpu: &'a Gpu) -> Self {
-        let video = &task.probe.video;
-        let decoder = decoder(video, gpu, false).ok();
-        let codec = task.preset.codec;
-        let has_video = matches!(task.step, FileStep::Whole | FileStep::Video(_));
-        let decoder = decoder.filter(|_| has_video && !codec.is_review() && !codec.is_master());
-        // The scaler outputs 4:2:0, so it would discard half the chroma of a 4:2:2 source.
-        let keeps_chroma = video.chroma == "4:2:0" || codec == EditCodec::H264Intra;
-        let scales = keeps_chroma && task.size != video.coded && task.size == task.size.even();
-        Self {
-            api: gpu.api,
-            decoder,
-            scale: decoder
-                .filter(|_| scales)
-                .and_then(|decoder| scaler(gpu, decoder)),
-            encoder: proxy_encoder(task, gpu).ok(),
-        }
-    }
 }
 
 /// The sizes through which frames are scaled, ending with `to`. No step is larger than 2:1, because

@@ -11,7 +11,7 @@ use protocol::worker::{LadderTask, Request, Task, Urgency};
 
 use super::plan::LadderPlan;
 use super::trial::reason;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Running, chain, element, internal, raw_video};
 use crate::decode::fingerprint::Fingerprint;
 use crate::jobs::ladder;
 use crate::verify::frame_check;
@@ -124,12 +124,19 @@ fn generate(
 }
 
 fn encode_prores(path: &str, tick: &mut dyn FnMut()) -> Result<(), Failure> {
-    let text = format!(
-        "videotestsrc num-buffers={} pattern=smpte75 horizontal-speed=48 ! video/x-raw,format=I422_10LE,width=1920,height=1080,framerate=25/1,colorimetry=bt709 ! avenc_prores ! qtmux ! filesink name=file",
-        RENDERED.end
-    );
-    let running = Running::build(&Pipeline { text })?;
-    gst::prelude::ObjectExt::set_property(&running.element("file")?, "location", path);
+    let source = element("videotestsrc")
+        .set("num-buffers", RENDERED.end)
+        .set("pattern", "smpte75")
+        .set("horizontal-speed", 48);
+    let frames = raw_video()
+        .with("format", "I422_10LE")
+        .with("width", 1920)
+        .with("height", 1080)
+        .with("framerate", (25, 1))
+        .with("colorimetry", "bt709");
+    let file = element("filesink").set("location", path);
+
+    let running = Running::build(&chain![source, frames, "avenc_prores", "qtmux", file])?;
     running.run(|| {
         tick();
         true

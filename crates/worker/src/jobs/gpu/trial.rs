@@ -13,16 +13,19 @@ use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::worker::{Encoder, Output};
 
 use super::devices::{self, Device};
-use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
+use super::elements::{NV12, P010, Scaler};
 use super::nvidia::{self, Cuda};
 use super::{advice, plan, visible};
 use crate::base::cpu_wait::Timeout;
 use crate::base::installed;
-use crate::base::pipeline::{Pipeline, Running};
+use crate::base::pipeline::{
+    Caps, Element, Pipeline, Running, app_sink, app_source, chain, element, raw_video,
+};
+use crate::decode::colour::HD;
 use crate::decode::fingerprint::Fingerprint;
-use crate::encode::encoder::{self, RateControl};
-use crate::jobs::ladder::pipeline::KeyframeInterval;
-use crate::jobs::ladder::{is_sync_sample, request_keyframes};
+use crate::decode::gpu;
+use crate::encode::encoder::{self, KeyframeInterval, RateControl};
+use crate::encode::keyframe_request::{is_sync_sample, request_keyframes};
 use crate::verify::frame_check;
 
 /// Time limit for one test. It only guards against a hang, so it is generous enough for a machine
@@ -131,7 +134,7 @@ impl Trial<'_> {
         };
         let elements =
             encoder::software(0, &rendition(codec), KeyframeInterval::fixed(GOP_FRAMES), 1);
-        let result = self.encode("I420", &elements, codec);
+        let result = self.encode("I420", elements, codec);
         let failed = |error: &String| crate::log(&format!("{element} failed its test: {error}"));
         Some(result.inspect_err(failed))
     }
@@ -188,13 +191,13 @@ impl Trial<'_> {
                 sessions: 1,
                 keyframes_on_request,
             };
-            match self.encode(NV12, &hardware(&encoder(true)), VideoCodec::H264) {
+            match self.encode(NV12, hardware(&encoder(true)), VideoCodec::H264) {
                 Ok(()) => return Ok(self.with_sessions(encoder(true))),
                 Err(error) => errors.push((element.as_str(), error)),
             }
             if fixed_only.is_none()
                 && self
-                    .encode(NV12, &hardware(&encoder(false)), VideoCodec::H264)
+                    .encode(NV12, hardware(&encoder(false)), VideoCodec::H264)
                     .is_ok()
             {
                 fixed_only = Some(encoder(false));
@@ -212,15 +215,18 @@ impl Trial<'_> {
 
     /// Checks that `elements` encode every frame, with IDR frames exactly at the start of each GOP,
     /// and preserve the image.
-    fn encode(&mut self, format: &str, elements: &str, codec: VideoCodec) -> Result<(), String> {
-        let running = build(&format!(
-            "{} ! {elements}",
-            test_frames(ENCODER_FRAMES, format)
-        ))?;
-        let encoder = running.element(&Pipeline::encoder(0)).map_err(reason)?;
-        let pad = encoder
-            .static_pad("sink")
-            .ok_or("the encoder has no input")?;
+    fn encode(
+        &mut self,
+        format: &str,
+        elements: Pipeline,
+        codec: VideoCodec,
+    ) -> Result<(), String> {
+        let running = build(chain![
+            test_source(ENCODER_FRAMES),
+            test_caps(format),
+            elements
+        ])?;
+        let pad = running.pad(&Pipeline::encoder(0), "sink").map_err(reason)?;
         // Round to the nearest of the 30 frames per second.
         let gop = |ns: u64| (ns * 30 + 500_000_000) / 1_000_000_000 / u64::from(GOP_FRAMES);
         request_keyframes(&pad, gop).map_err(reason)?;
@@ -234,7 +240,7 @@ impl Trial<'_> {
             ));
         }
         let decoded = decode_in_software(&samples, codec)?;
-        let [luma, ..] = self.reference("identity")?;
+        let [luma, ..] = self.reference(None)?;
         if decoded.len() == samples.len() && decoded.iter().all(|it| it.is_similar_to(&luma)) {
             Ok(())
         } else {
@@ -245,11 +251,11 @@ impl Trial<'_> {
     /// Counts the sessions that can be open at once. The test streams never end, because GStreamer
     /// 1.26 closes a session at the end of its stream.
     fn with_sessions(&mut self, encoder: GpuEncoder) -> GpuEncoder {
-        let text = format!("{} ! {}", test_frames(1 << 20, NV12), hardware(&encoder));
+        let elements = chain![test_source(1 << 20), test_caps(NV12), hardware(&encoder)];
         let mut open: Vec<Running> = Vec::new();
         let mut sessions = 0;
         while sessions < SESSIONS_MAX
-            && let Ok(running) = self.open_session(&text, open.first())
+            && let Ok(running) = self.open_session(elements.clone(), open.first())
         {
             open.push(running);
             sessions += 1;
@@ -261,8 +267,12 @@ impl Trial<'_> {
     }
 
     /// Starts an encoder and waits for its first frame. The full sink then blocks the stream.
-    fn open_session(&mut self, text: &str, first: Option<&Running>) -> Result<Running, String> {
-        let running = build(text)?;
+    fn open_session(
+        &mut self,
+        elements: Pipeline,
+        first: Option<&Running>,
+    ) -> Result<Running, String> {
+        let running = build(elements)?;
         if let Some(first) = first {
             // A CUDA context for each session would take gigabytes of GPU memory.
             running.share_contexts_of(first);
@@ -284,65 +294,76 @@ impl Trial<'_> {
 
     fn filters(&mut self, device: &Device, problems: &mut Vec<String>) -> Filters {
         let named = |end: &str| device.elements.iter().find(|name| name.ends_with(end));
-        let element = match device.cuda_index {
+        let name = match device.cuda_index {
             Some(index) => gst::ElementFactory::find("cudaconvertscale")
                 .map(|_| format!("cudaconvertscale cuda-device-id={index}")),
             None => named("postproc").cloned(),
         };
-        let Some(element) = element else {
+        let Some(name) = name else {
             let nvrtc = devices::nvrtc_version();
             problems.push(advice::no_scaler(device, nvrtc.as_deref()));
             return Filters::default();
         };
         let (nv12, p010) = (
-            scaler(device.api, &element, NV12),
-            scaler(device.api, &element, P010),
+            scaler(device.api, &name, NV12),
+            scaler(device.api, &name, P010),
         );
-        let mut test = |stage: &str, element: &str, text: &str, reference: &str| {
-            let result = build(text).and_then(|running| self.compare(&running, reference));
-            let failed = |error: &String| problems.push(advice::failed(stage, element, error));
-            result.inspect_err(failed).ok().map(|()| element.to_owned())
+        let mut test = |stage: &str, name: &str, elements: Pipeline, reference: Option<Element>| {
+            let running = build(chain![test_source(FRAMES), elements, to_i420()]);
+            let result = running.and_then(|running| self.compare(&running, reference));
+            let failed = |error: &String| problems.push(advice::failed(stage, name, error));
+            result.inspect_err(failed).ok().map(|()| name.to_owned())
         };
-        let through = |input: Scaler<'_>, elements: &str, output: Scaler<'_>, size| {
-            let frames = test_frames(FRAMES, input.format);
-            format!(
-                "{frames} ! {} ! {elements} ! {} ! {TO_I420}",
-                input.upload(SIZE),
-                output.download(size)
-            )
+        let scale = |from: Scaler<'_>, to: Scaler<'_>| {
+            let (upload, download) = (from.upload(SIZE), to.download(HALF_SIZE));
+            chain![
+                test_caps(from.format),
+                upload,
+                to.scale(SIZE, HALF_SIZE),
+                download
+            ]
         };
-        let scale = |from, to: Scaler<'_>| through(from, &to.scale(SIZE, HALF_SIZE), to, HALF_SIZE);
+
         let mut filters = Filters {
-            scale: test("Scaling", &element, &scale(nv12, nv12), "identity"),
+            scale: test("Scaling", &name, scale(nv12, nv12), None),
             ..Filters::default()
         };
         if filters.scale.is_none() {
             return filters;
         }
-        if template_caps(&element, gst::PadDirection::Sink)
+        if template_caps(&name, gst::PadDirection::Sink)
             .to_string()
             .contains(P010)
         {
-            let mut test = |to| test("10-bit scaling", &element, &scale(p010, to), "identity");
+            let mut test = |to| test("10-bit scaling", &name, scale(p010, to), None);
             filters.scale_10_bit = test(p010).and_then(|_| test(nv12));
         }
-        if can_rotate(&element) {
+
+        if can_build(gpu::element(&name).set("video-direction", "90r")) {
             let turned = Resolution {
                 width: SIZE.height,
                 height: SIZE.width,
             };
-            let text = through(nv12, &nv12.rotate(&element, 90, turned), nv12, turned);
-            filters.rotate = test("Rotation", &element, &text, "videoflip video-direction=90r");
+            let (upload, download) = (nv12.upload(SIZE), nv12.download(turned));
+            let elements = chain![
+                test_caps(NV12),
+                upload,
+                nv12.rotate(&name, 90, turned),
+                download
+            ];
+            let reference = element("videoflip").set("video-direction", "90r");
+            filters.rotate = test("Rotation", &name, elements, Some(reference));
         }
+
         // Bob, the default method, looks worse than deinterlacing in software.
         let adaptive = named("deinterlace").map(|name| format!("{name} method=adaptive"));
-        if let Some(element) = adaptive.filter(|text| gst::parse::launch(text).is_ok()) {
-            let text = through(nv12, &deinterlace(device.api, &element), nv12, SIZE).replacen(
-                "framerate=",
-                "interlace-mode=interleaved,field-order=top-field-first,framerate=",
-                1,
-            );
-            filters.deinterlace = test("Deinterlacing", &element, &text, "identity");
+        if let Some(name) = adaptive.filter(|name| can_build(gpu::element(name))) {
+            let fields = test_caps(NV12)
+                .with("interlace-mode", "interleaved")
+                .with("field-order", "top-field-first");
+            let deinterlacer = gpu::deinterlace(device.api, &name);
+            let elements = chain![fields, nv12.upload(SIZE), deinterlacer, nv12.download(SIZE)];
+            filters.deinterlace = test("Deinterlacing", &name, elements, None);
         }
         filters
     }
@@ -371,36 +392,25 @@ impl Trial<'_> {
 
     /// Decodes a sample as a task would: into the GPU's scaler if it has one.
     fn decode(&mut self, gpu: &Gpu, decoder: &Decoder, bytes: &'static [u8]) -> Result<(), String> {
-        let elements = match plan::scaler(gpu, decoder) {
-            Some(element) => {
-                let scaler = scaler(gpu.api, element, NV12);
-                let decode = decode(decoder, gpu_caps(gpu.api));
-                format!(
-                    "{decode} ! {} ! {}",
-                    scaler.scale(SIZE, HALF_SIZE),
-                    scaler.download(HALF_SIZE)
-                )
-            }
-            None => decode(decoder, "video/x-raw"),
-        };
-        let running = build(&format!(
-            "appsrc name={} ! matroskademux ! {elements} ! {TO_I420}",
-            Pipeline::SOURCE
-        ))?;
-        let source = running.element(Pipeline::SOURCE).map_err(reason)?;
-        let source = source
-            .downcast::<gst_app::AppSrc>()
-            .map_err(|_| "there is no appsrc")?;
+        let scaler = plan::scaler(gpu, decoder).map(|element| scaler(gpu.api, element, NV12));
+        let running = build(chain![
+            app_source().set("format", "bytes"),
+            "matroskademux",
+            gpu::decoder(decoder, scaler.map(|_| gpu.api)),
+            scaler.map(|it| chain![it.scale(SIZE, HALF_SIZE), it.download(HALF_SIZE)]),
+            to_i420(),
+        ])?;
+        let source = running.app_source().map_err(reason)?;
         running.play().map_err(reason)?;
         let pushed = source.push_buffer(gst::Buffer::from_slice(bytes));
         pushed
             .and_then(|_| source.end_of_stream())
             .map_err(|error| error.to_string())?;
-        self.compare(&running, "identity")
+        self.compare(&running, None)
     }
 
     /// Checks that `running` outputs the test frames as the software element `reference` does.
-    fn compare(&mut self, running: &Running, reference: &str) -> Result<(), String> {
+    fn compare(&mut self, running: &Running, reference: Option<Element>) -> Result<(), String> {
         let frames = self.collect(running, FRAMES, Fingerprint::of_components)?;
         let expected = self.reference(reference)?;
         let matches = |frame: &Option<[Fingerprint; 3]>| {
@@ -414,8 +424,8 @@ impl Trial<'_> {
     }
 
     /// Fingerprints of a test frame that has passed through `element`.
-    fn reference(&mut self, element: &str) -> Result<[Fingerprint; 3], String> {
-        let running = build(&format!("{} ! {element}", test_frames(1, "I420")))?;
+    fn reference(&mut self, element: Option<Element>) -> Result<[Fingerprint; 3], String> {
+        let running = build(chain![test_source(1), test_caps("I420"), element])?;
         let frames = self.collect(&running, 1, Fingerprint::of_components)?;
         frames[0].ok_or_else(|| "the test frame cannot be read".to_owned())
     }
@@ -473,15 +483,25 @@ fn rename_for_jobs(gpu: &mut Gpu) {
     }
 }
 
-/// Converts frames to a format whose chroma has a fingerprint.
-const TO_I420: &str = "videoconvert ! video/x-raw,format=I420";
 const WRONG_IMAGE: &str = "its output does not match the test image";
 
-fn test_frames(count: usize, format: &str) -> String {
-    format!(
-        "videotestsrc num-buffers={count} pattern=smpte75 ! video/x-raw,format={format},width={},height={},framerate=30/1,colorimetry=bt709",
-        SIZE.width, SIZE.height,
-    )
+/// Converts frames to a format whose chroma has a fingerprint.
+fn to_i420() -> Pipeline {
+    chain!["videoconvert", raw_video().with("format", "I420")]
+}
+
+fn test_source(frames: usize) -> Element {
+    element("videotestsrc")
+        .set("num-buffers", frames as u64)
+        .set("pattern", "smpte75")
+}
+
+fn test_caps(format: &str) -> Caps {
+    raw_video()
+        .with("format", format)
+        .size(SIZE)
+        .with("framerate", (30, 1))
+        .with("colorimetry", "bt709")
 }
 
 fn rendition(codec: VideoCodec) -> Rendition {
@@ -494,7 +514,7 @@ fn rendition(codec: VideoCodec) -> Rendition {
     }
 }
 
-fn hardware(encoder: &GpuEncoder) -> String {
+fn hardware(encoder: &GpuEncoder) -> Pipeline {
     let (rendition, keys) = (
         rendition(VideoCodec::H264),
         KeyframeInterval::fixed(GOP_FRAMES),
@@ -507,15 +527,14 @@ const fn scaler<'a>(api: Api, element: &'a str, format: &'a str) -> Scaler<'a> {
         api,
         element,
         format,
-        colorimetry: "bt709",
+        colour: HD,
     }
 }
 
 /// Builds `elements` with a sink at their end.
-fn build(elements: &str) -> Result<Running, String> {
-    let sink = Pipeline::sink(0);
-    let text = format!("{elements} ! appsink name={sink} sync=false async=false wait-on-eos=false");
-    Running::build(&Pipeline { text }).map_err(reason)
+fn build(elements: Pipeline) -> Result<Running, String> {
+    let sink = app_sink(0, 0).set("wait-on-eos", false);
+    Running::build(&chain![elements, sink]).map_err(reason)
 }
 
 /// GStreamer's error in `failure`, without the source location that precedes its details.
@@ -611,9 +630,9 @@ fn template_caps(element: &str, direction: gst::PadDirection) -> gst::Caps {
     template.unwrap_or_else(gst::Caps::new_empty)
 }
 
-fn can_rotate(element: &str) -> bool {
-    gst::parse::launch(element)
-        .is_ok_and(|element| element.find_property("video-direction").is_some())
+/// Whether `element` exists, and has its properties and their values.
+fn can_build(element: Element) -> bool {
+    Running::build(&element.into()).is_ok()
 }
 
 #[cfg(test)]
@@ -623,25 +642,35 @@ mod tests {
     #[test]
     fn only_encoders_that_follow_their_settings_pass() {
         gst::init().expect("GStreamer is installed");
-        let test = |elements: &str| {
-            let elements = format!("{elements} ! video/x-h264,stream-format=avc,alignment=au");
-            Trial { tick: &mut || () }.encode("I420", &elements, VideoCodec::H264)
+        let test = |elements: Pipeline| {
+            let output = crate::base::pipeline::caps("video/x-h264")
+                .with("stream-format", "avc")
+                .with("alignment", "au");
+            Trial { tick: &mut || () }.encode("I420", chain![elements, output], VideoCodec::H264)
         };
-        let x264 = "x264enc name=encoder0 speed-preset=ultrafast threads=1 bframes=0";
-        assert_eq!(test(&format!("{x264} key-int-max=100")), Ok(()));
-        let ignores_requests = format!("{x264} min-force-key-unit-interval=100000000000");
-        assert_eq!(test(&format!("{ignores_requests} key-int-max=12")), Ok(()));
+        let x264 = |interval: u32| {
+            element("x264enc")
+                .named(Pipeline::encoder(0))
+                .set("speed-preset", "ultrafast")
+                .set("threads", 1)
+                .set("bframes", 0)
+                .set("key-int-max", interval)
+        };
+        let ignoring_requests =
+            |interval| x264(interval).set("min-force-key-unit-interval", 100_000_000_000_u64);
+
+        assert_eq!(test(x264(100).into()), Ok(()));
+        assert_eq!(test(ignoring_requests(12).into()), Ok(()));
+        let darken = element("videobalance").set("brightness", -1);
+        let cut_off = element("identity").set("eos-after", 30);
         for (elements, expected) in [
-            (format!("{x264} key-int-max=5"), "IDR frames are at [0, 5"),
-            (
-                format!("{ignores_requests} key-int-max=100"),
-                "IDR frames are at [0] ",
-            ),
-            (format!("videobalance brightness=-1 ! {x264}"), WRONG_IMAGE),
-            (format!("identity eos-after=30 ! {x264}"), "of 36 frames"),
-            (format!("{x264} no-such-setting=1"), "no-such-setting"),
+            (chain![x264(5)], "IDR frames are at [0, 5"),
+            (chain![ignoring_requests(100)], "IDR frames are at [0] "),
+            (chain![darken, x264(0)], WRONG_IMAGE),
+            (chain![cut_off, x264(0)], "of 36 frames"),
+            (chain![x264(0).set("no-such-setting", 1)], "no-such-setting"),
         ] {
-            let error = test(&elements).expect_err(&elements);
+            let error = test(elements).expect_err(expected);
             assert!(error.contains(expected), "{error}");
         }
     }
@@ -668,8 +697,9 @@ mod tests {
     #[test]
     fn a_filter_that_loses_the_colours_fails() {
         gst::init().expect("GStreamer is installed");
-        let grey = format!("{} ! videobalance saturation=0", test_frames(FRAMES, NV12));
-        let result = Trial { tick: &mut || () }.compare(&build(&grey).expect("valid"), "identity");
+        let grey = element("videobalance").set("saturation", 0);
+        let running = build(chain![test_source(FRAMES), test_caps(NV12), grey]).expect("valid");
+        let result = Trial { tick: &mut || () }.compare(&running, None);
         assert_eq!(result, Err(WRONG_IMAGE.to_owned()));
     }
 }

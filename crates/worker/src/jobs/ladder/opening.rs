@@ -10,8 +10,8 @@ use protocol::media::manifest::{Manifest, Track};
 use protocol::media::{FrameRange, Rendition, VideoCodec};
 use protocol::worker::{LadderTask, Urgency};
 
-use super::{TrackClock, pipeline, run_pipeline};
-use crate::encode::encoder::RateControl;
+use super::clock::TrackClock;
+use super::{encode, open, pipeline};
 use crate::source::original::is_arriving;
 use crate::write::output::Output;
 
@@ -36,11 +36,10 @@ pub(super) fn render(
     let Some(first) = of(task) else {
         return Ok(Opening::default());
     };
-    let pipeline = pipeline::of(&first, &task.renditions, gpu, RateControl::Quality)?;
-    let (manifest, _) = run_pipeline(&first, &pipeline, input, output, &mut |_, _| (), false, &[])?;
+    let decoding = open(&first, &pipeline::of(&first, &task.renditions, gpu)?, input)?;
     let Manifest {
         tracks, captions, ..
-    } = manifest;
+    } = encode(&first, decoding, input, output, &mut |_, _| (), &[])?;
     for track in &tracks {
         output.list(track)?;
     }

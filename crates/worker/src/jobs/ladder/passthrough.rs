@@ -10,11 +10,13 @@ use protocol::media::manifest::{Track, TrackKind};
 use protocol::media::{FrameRange, Rendition};
 use protocol::worker::LadderTask;
 
-use super::TrackClock;
-use crate::base::pipeline::{internal, read_index};
+use super::clock::TrackClock;
+use crate::base::pipeline::internal;
+use crate::decode::colour;
 use crate::source::original::Original;
+use crate::source::read_index;
 use crate::source::sample_reader::{has_idr, unreadable};
-use crate::write::cmaf::{self, Coding, Colour, Media, Sample};
+use crate::write::cmaf::{self, Coding, Media, Sample};
 use crate::write::output::{Output, TrackWriter};
 
 /// Maximum size of a coded frame.
@@ -50,7 +52,7 @@ pub(crate) fn run(
     writer.init(&Media::Video {
         resolution: rendition.resolution,
         coding: Coding::Avc(avcc),
-        colour: Colour::from_colorimetry(&video.colorimetry, rendition.resolution),
+        colour: colour::from_colorimetry(&video.colorimetry, rendition.resolution).into(),
     })?;
     let ends = task.cuts.iter().skip(1).copied().chain([task.frames.end]);
     for (number, (&start, end)) in (task.first_segment..).zip(task.cuts.iter().zip(ends)) {

@@ -4,32 +4,31 @@
 //! source's captions, timecode and other metadata therefore can't reach the result or change its
 //! parameter sets.
 
-mod canvas;
+mod feed;
 mod pipeline;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
-use colour::video::lut::Transform;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::{Manifest, Still};
-use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
+use protocol::media::{FrameRange, Resolution, SHORTEST_SEGMENT_MS};
 use protocol::stringout::Conform;
 use protocol::worker::StringoutPieceTask;
 
-use self::canvas::Canvas;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use self::feed::Feed;
+use crate::base::pipeline::{Running, internal};
+use crate::decode::colour::HD;
 use crate::decode::elements::Error;
-use crate::decode::range::{Access, Decoding, count_buffers};
+use crate::decode::range::{Access, Decoding};
 use crate::encode::gop::SegmentGrid;
-use crate::encode::{boundary, short_gop};
-use crate::jobs::ladder::{Rung, TrackClock, pad};
-use crate::jobs::thumbnails::poster;
-use crate::jobs::{audio, proxy};
+use crate::jobs::audio;
+use crate::jobs::ladder::clock::TrackClock;
+use crate::jobs::ladder::tracks::{self, Tracks};
+use crate::jobs::thumbnails::image::{self, Format};
 use crate::source::Input;
-use crate::verify::frame_check::FrameCheck;
+use crate::stage;
 use crate::write::output::Output;
 
 /// Progress for an encoded frame. A decoded buffer counts as 1, so that decoding up to the in point
@@ -64,110 +63,83 @@ fn video(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let top = task.renditions.first().ok_or(Error::NoRenditions)?;
+    let size = task
+        .renditions
+        .first()
+        .ok_or(Error::NoRenditions)?
+        .resolution;
     let (rate, frames) = (task.piece.format.rate, task.frames().len());
     let (gop, segment) = (task.gop_frames.into(), task.segment_frames.into());
     let grid = SegmentGrid::new(frames, gop, segment, rate.frames_in_ms(SHORTEST_SEGMENT_MS));
 
     let encoders = Running::build(&pipeline::encode(task))?;
-    let all = FrameRange {
-        start: 0,
-        end: frames,
+    let options = tracks::Options {
+        renditions: &task.renditions,
+        frames: FrameRange {
+            start: 0,
+            end: frames,
+        },
+        gop_frames: task.gop_frames,
+        clock: TrackClock::with_grid(rate, grid),
+        is_listed: false,
+        begun: &[],
     };
-    boundary::smooth(&encoders, &task.renditions, rate, frames)?;
-    short_gop::compensate(&encoders, &task.renditions, &grid, all, task.gop_frames)?;
-    let clock = TrackClock::with_grid(rate, grid);
-    let canvas = Arc::new(Canvas::new(encoders.app_source()?, top.resolution, rate)?);
-    let (entry, gop_clock) = (pad(&encoders, Pipeline::SOURCE, "src")?, clock.clone());
-    let frame_check = FrameCheck::attach(&entry, false, move |ns| gop_clock.gop(ns));
-    let rungs = task
-        .renditions
-        .iter()
-        .enumerate()
-        .map(|(index, rendition)| {
-            Rung::new(rendition, frames, clock.clone(), output).connect(&encoders, index)
-        });
-    let rungs = rungs.collect::<Result<Vec<_>, Failure>>()?;
-    let decoded = Arc::new(AtomicU64::new(0));
-    let mut report = || {
-        let done = rungs.iter().map(|rung| rung.done.load(Ordering::Relaxed));
-        progress(
-            decoded.load(Ordering::Relaxed),
-            done.min().unwrap_or(0).min(frames),
-        );
-    };
+    let tracks = Tracks::attach(&encoders, options, output)?;
+    let feed = Arc::new(Feed::new(encoders.app_source()?, size, rate)?);
     encoders.play()?;
 
+    let mut decoded = 0;
     if let Some(item) = task.visible_item() {
-        let (decoder, decoding) = open_source(task, item, input, top, &canvas)?;
-        count_buffers(
-            &pad(&decoder, Pipeline::GATE, "sink")?,
-            Arc::clone(&decoded),
-        );
-        let mut encoding = Ok(());
-        let result = decoder.run(|| {
-            report();
-            if encoding.is_ok() {
-                encoding = encoders.drain_bus();
-            }
-            encoding.is_ok()
+        let decoding = open_source(task, item, input, size, &feed)?;
+        let result = decoding.run(|count| {
+            decoded = count;
+            progress(decoded, tracks.encoded_frames());
+            encoders.drain_bus()
         });
-        if let Err(failure) = encoding.and(result) {
+        if let Err(failure) = result {
             // The decoder can't stop while it is blocked on the encoders' queue.
             drop(encoders);
             return Err(failure);
         }
-        drop(decoder);
         decoding.finish()?;
     } else {
-        let sent = canvas.send_until(canvas.black(), frames);
+        let sent = feed.send_until(&feed.black(), frames);
         sent.map_err(|error| internal(&error.to_string()))?;
     }
-    let first = canvas.finish().filter(|_| canvas.sent() == frames);
-    let first = first.ok_or_else(|| frame_missing(task, canvas.sent()))?;
+
+    let first = feed.finish().filter(|_| feed.sent() == frames);
+    let first = first.ok_or_else(|| frame_missing(task, feed.sent()))?;
     encoders.run(|| {
-        report();
+        progress(decoded, tracks.encoded_frames());
         true
     })?;
     drop(encoders);
 
-    let tracks = rungs.iter().map(|rung| rung.finish(&mut BTreeMap::new()));
-    let tracks = tracks.collect::<Result<Vec<_>, Failure>>()?;
-    frame_check.check(tracks.iter(), |ns| clock.ticks(ns), output)?;
     Ok(Manifest {
         frames: Some(task.frames()),
-        tracks,
-        stills: vec![write_poster(&first, top.resolution, output)?],
+        tracks: tracks.finish(&mut BTreeMap::new())?,
+        stills: vec![write_poster(&first, size, output)?],
         ..Manifest::default()
     })
 }
 
-/// Builds the pipeline that sends the source frame for each frame of the piece to `canvas`.
+/// Builds the pipeline that sends the source frame for each frame of the piece to `feed`.
 fn open_source(
     task: &StringoutPieceTask,
     item: Conform,
     input: &str,
-    top: &Rendition,
-    canvas: &Arc<Canvas>,
-) -> Result<(Running, Decoding), Failure> {
+    size: Resolution,
+    feed: &Arc<Feed>,
+) -> Result<Decoding, Failure> {
     let probe = task.probe.as_ref();
     let probe = probe.ok_or_else(|| internal("the item has no probe result"))?;
     let (offsets, rate) = (task.piece.offsets, probe.video.frame_rate);
-    let (running, decoding) = Decoding::open(
+    let decoding = Decoding::open(
         Input::new(input, probe),
-        &pipeline::decode(task, probe, top)?,
+        &pipeline::decode(task, probe, size)?,
         item.source_frames(offsets),
-        if probe.video.random_access {
-            Access::Index
-        } else {
-            Access::Sequential
-        },
+        Access::of(probe),
     )?;
-    if let Some(lut) = &task.lut {
-        let is_full_range = probe.video.is_full_range();
-        let transform = Transform::new(lut.clone(), task.grade.as_ref(), is_full_range);
-        proxy::install_lut(transform, &running)?;
-    }
 
     let shown = (offsets.start..offsets.end).map(|offset| item.source_frame(offset));
     let shown: Arc<[u64]> = shown.collect();
@@ -189,25 +161,27 @@ fn open_source(
             }
         });
 
-    let (canvas, failure_slot) = (Arc::clone(canvas), running.failure_slot());
-    let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
-        let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+    let feed = Arc::clone(feed);
+    decoding.running.on_sample(0, move |sample| {
         let frames = showing(sample.buffer().and_then(gst::BufferRef::pts));
         // Nothing is sent after a lost frame, so that no other frame replaces it.
-        if frames.start == canvas.sent() {
-            let unreadable = || failure_slot.set(internal("a decoded frame cannot be read"));
-            canvas.send_until(canvas.centred(&sample).ok_or_else(unreadable)?, frames.end)?;
+        if frames.start != feed.sent() {
+            return Ok(());
         }
-        Ok(gst::FlowSuccess::Ok)
-    });
-    running.sink(0)?.set_callbacks(callbacks.build());
-    Ok((running, decoding))
+
+        let image = sample.buffer().zip(sample.caps());
+        let image = image.and_then(|(buffer, caps)| stage::copy(buffer, caps));
+        let image = image.ok_or_else(|| internal("a decoded frame cannot be read"))?;
+        let sent = feed.send_until(&image, frames.end);
+        sent.map_err(|error| internal(&format!("the encoders stopped: {error}")))
+    })?;
+    Ok(decoding)
 }
 
 fn write_poster(frame: &gst::Sample, size: Resolution, output: &Output) -> Result<Still, Failure> {
     let width_class = StringoutPieceTask::POSTER_WIDTH;
-    let resolution = poster::fit_width(size, width_class);
-    let jpeg = poster::encode(frame, resolution, poster::Format::Jpeg(POSTER_QUALITY))?;
+    let resolution = image::fit_width(size, width_class);
+    let jpeg = image::encode(frame, HD, resolution, Format::Jpeg(POSTER_QUALITY))?;
     Ok(Still {
         resolution,
         width_class,

@@ -1,10 +1,15 @@
-//! Paints into planar Y′CbCr frames, in the coordinates of the image that players show.
+//! Paints into Y′CbCr frames, in the coordinates of the image that players show.
 
 use gst_video::prelude::*;
-use pixels::alpha::OPAQUE;
+use gst_video::{VideoFrameRef, VideoInfo};
+use protocol::failure::Failure;
 use protocol::media::Resolution;
 
 use super::TextArea;
+use crate::base::pipeline::internal;
+
+/// The highest alpha value with 10 bits.
+const OPAQUE: u32 = 1023;
 
 /// Y′, Cb and Cr in limited range.
 pub(super) type Yuv = [u8; 3];
@@ -87,40 +92,59 @@ impl Viewport {
     }
 }
 
-/// One component of a frame.
-struct Plane<'a> {
-    data: &'a mut [u8],
+/// Where the samples of one component of a frame are.
+struct Component {
+    plane: usize,
+    /// The offset of the first sample, and the distances to the next sample and row, in bytes.
+    offset: usize,
+    step: usize,
     stride: usize,
     /// Subsampling, as powers of two.
     shift: (u32, u32),
 }
 
+impl Component {
+    /// The position of the sample of a pixel in its plane.
+    const fn at(&self, x: usize, y: usize) -> usize {
+        (y >> self.shift.1) * self.stride + (x >> self.shift.0) * self.step + self.offset
+    }
+}
+
 /// A frame with 8 or 10 bits per sample. Only one with 10 bits can have an alpha plane.
 pub(super) struct Canvas<'a> {
     pub(super) viewport: Viewport,
-    planes: Vec<Plane<'a>>,
+    planes: [&'a mut [u8]; 4],
+    components: Vec<Component>,
     is_10_bit: bool,
 }
 
-impl<'a> Canvas<'a> {
-    pub(super) fn new(
+impl Canvas<'_> {
+    /// Calls `draw` with a canvas for the frame in `buffer`.
+    pub(super) fn with<T>(
         viewport: Viewport,
-        frame: &'a mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
-    ) -> Self {
+        buffer: &mut gst::BufferRef,
+        info: &VideoInfo,
+        draw: impl FnOnce(&mut Canvas<'_>) -> T,
+    ) -> Result<T, Failure> {
+        let mut frame = VideoFrameRef::from_buffer_ref_writable(buffer, info)
+            .map_err(|error| internal(&format!("overlays cannot be drawn: {error}")))?;
+
         let format = frame.format_info();
-        let strides = frame.plane_stride().to_vec();
-        let shifts = format.w_sub().iter().zip(format.h_sub());
-        let planes = frame.planes_data_mut().into_iter().zip(strides).zip(shifts);
-        let planes = planes.map(|((data, stride), (x, y))| Plane {
-            data,
-            stride: usize::try_from(stride).unwrap_or(0),
-            shift: (*x, *y),
-        });
-        Self {
+        let component = |index: usize| Component {
+            plane: format.plane()[index] as usize,
+            offset: format.poffset()[index] as usize,
+            step: format.pixel_stride()[index].unsigned_abs() as usize,
+            stride: frame.plane_stride()[format.plane()[index] as usize].unsigned_abs() as usize,
+            shift: (format.w_sub()[index], format.h_sub()[index]),
+        };
+        let components = (0..format.plane().len()).map(component).collect();
+
+        Ok(draw(&mut Canvas {
             viewport,
-            planes: planes.collect(),
-            is_10_bit: format.depth().first().is_some_and(|depth| *depth > 8),
-        }
+            planes: frame.planes_data_mut(),
+            components,
+            is_10_bit: format.depth()[0] > 8,
+        }))
     }
 
     pub(super) fn fill(&mut self, rect: Rect, colour: Yuv, alpha: u8) {
@@ -150,22 +174,20 @@ impl<'a> Canvas<'a> {
         let mix = |old: u32, new: u32| (old * (255 - alpha) + new * alpha + 127) / 255;
         let [luma, cb, cr] =
             colour.map(|sample| u32::from(sample) << if self.is_10_bit { 2 } else { 0 });
-        for (plane, new) in self.planes.iter_mut().zip([luma, cb, cr, OPAQUE.into()]) {
-            let (sub_x, sub_y) = (x >> plane.shift.0, y >> plane.shift.1);
+        for (component, new) in self.components.iter().zip([luma, cb, cr, OPAQUE]) {
             // Blend each chroma sample once, with the first of the pixels that share it.
-            if (sub_x << plane.shift.0, sub_y << plane.shift.1) != (x, y) {
+            if x.trailing_zeros() < component.shift.0 || y.trailing_zeros() < component.shift.1 {
                 return;
             }
-            let line = plane.data.get_mut(sub_y * plane.stride..);
-            let line = line.unwrap_or_default();
-            if !self.is_10_bit {
-                if let Some(byte) = line.get_mut(sub_x) {
-                    *byte = mix((*byte).into(), new).to_le_bytes()[0];
+
+            let bytes = self.planes[component.plane].get_mut(component.at(x, y)..);
+            match bytes.unwrap_or_default() {
+                [low, high, ..] if self.is_10_bit => {
+                    let mixed = mix(u16::from_le_bytes([*low, *high]).into(), new);
+                    [*low, *high, ..] = mixed.to_le_bytes();
                 }
-            } else if let Some(word) = line.as_chunks_mut().0.get_mut(sub_x) {
-                let mixed = mix(u16::from_le_bytes(*word).into(), new);
-                let [low, high, ..] = mixed.to_le_bytes();
-                *word = [low, high];
+                [byte, ..] => *byte = mix((*byte).into(), new).to_le_bytes()[0],
+                [] => {}
             }
         }
     }
@@ -192,14 +214,13 @@ impl<'a> Canvas<'a> {
     }
 
     /// A sample of the stored frame, reduced to 8 bits.
-    fn sample(&self, plane: usize, (x, y): (usize, usize)) -> Option<usize> {
-        let plane = self.planes.get(plane)?;
-        let line = plane.data.get((y >> plane.shift.1) * plane.stride..)?;
-        let x = x >> plane.shift.0;
+    fn sample(&self, index: usize, (x, y): (usize, usize)) -> Option<usize> {
+        let component = self.components.get(index)?;
+        let bytes = self.planes[component.plane].get(component.at(x, y)..)?;
         Some(if self.is_10_bit {
-            usize::from(u16::from_le_bytes(*line.as_chunks().0.get(x)?) >> 2)
+            usize::from(u16::from_le_bytes(*bytes.first_chunk()?) >> 2)
         } else {
-            usize::from(*line.get(x)?)
+            usize::from(*bytes.first()?)
         })
     }
 }

@@ -1,72 +1,162 @@
-//! Prepares a preset's mask, logo, text, subtitles and slate, and draws them on frames.
+//! Prepares the overlays of a job, and draws them on its frames.
 
+use gst_video::VideoInfo;
 use protocol::failure::Failure;
+use protocol::media::probe::Colour;
+use protocol::media::{FrameRate, Resolution};
 use protocol::preset::overlays::{self, Mask, Position};
+use protocol::subclip::Clock;
 
-use super::TextArea;
 use super::burn_in::{BurnIns, rect_at};
 use super::canvas::{BLACK, Canvas, Rect, Viewport, scaled};
+use super::file_name::FileName;
 use super::logo::Logo;
 use super::placeholders::{self, Counters};
 use super::slate::Slate;
 use super::subtitles::Subtitles;
+use super::{Scene, TextArea, timecode};
 use crate::base::pipeline::internal;
-use crate::jobs::proxy::pipeline::Plan;
-
-type Frame<'a> = gst_video::VideoFrameRef<&'a mut gst::BufferRef>;
 
 /// Overlays that are ready to be blended.
 #[derive(Debug)]
-pub(crate) struct Painter {
+pub(in crate::stage) struct Painter {
+    rate: FrameRate,
+    /// The viewport of the file name and the plain timecode, which follow the stored frame.
+    stored: Viewport,
+    name: Option<FileName>,
+    has_timecode: bool,
+    clock: Option<Clock>,
+    preset: Option<PresetOverlays>,
+    has_slate: bool,
+}
+
+impl Painter {
+    /// Prepares `scene` for frames of `size` and `colour`.
+    pub(in crate::stage) fn new(
+        scene: &Scene,
+        size: Resolution,
+        colour: Colour,
+    ) -> Result<Self, Failure> {
+        let unturned = TextArea {
+            rotation: 0,
+            pixel_aspect: (1, 1),
+            ..scene.area
+        };
+        let (stored, view) = (
+            Viewport::new(unturned, size),
+            Viewport::new(scene.area, size),
+        );
+
+        let wanted = &scene.overlays;
+        let name = wanted.name.as_ref().map(|it| FileName::new(it, &stored));
+        let preset = wanted.preset.as_ref();
+        let preset = preset.map(|preset| PresetOverlays::new(scene, preset, view, colour));
+
+        Ok(Self {
+            rate: scene.probe.video.frame_rate,
+            stored,
+            name: name.transpose()?,
+            has_timecode: wanted.timecode,
+            clock: Clock::of(&scene.probe),
+            preset: preset.transpose()?,
+            has_slate: wanted.has_slate,
+        })
+    }
+
+    /// Draws on the frame in `buffer`. Returns the slate if it comes before this frame.
+    pub(in crate::stage) fn paint(
+        &mut self,
+        buffer: &mut gst::BufferRef,
+        info: &VideoInfo,
+    ) -> Result<Option<gst::Buffer>, Failure> {
+        let time = buffer.pts().unwrap_or_default();
+        let index = self.rate.ns_to_frame(time.nseconds());
+
+        if let Some(name) = &self.name {
+            Canvas::with(self.stored, buffer, info, |canvas| name.draw(canvas))?;
+        }
+
+        let mut slate = None;
+        if let Some(preset) = &mut self.preset {
+            if self.has_slate {
+                let length = gst::ClockTime::from_nseconds(self.rate.frame_to_ns(1));
+                slate = preset.take_slate(buffer, info, length)?;
+                buffer.set_pts(time + length);
+            }
+            Canvas::with(preset.viewport, buffer, info, |canvas| {
+                preset.draw(canvas, index)
+            })??;
+        }
+
+        if self.has_timecode {
+            let clock = self.clock.as_ref();
+            let text = clock.map_or_else(|| index.to_string(), |it| it.at(index).to_string());
+            Canvas::with(self.stored, buffer, info, |canvas| {
+                timecode::draw(canvas, &text);
+            })?;
+        }
+        Ok(slate)
+    }
+}
+
+/// The overlays of a preset, in the coordinates of the image that players show.
+#[derive(Debug)]
+struct PresetOverlays {
     viewport: Viewport,
     mask: Option<Mask>,
     /// The logo, its place, and its opacity in percent.
     logo: Option<(Logo, Rect, u8)>,
     text: BurnIns,
     subtitles: Option<Subtitles>,
+    /// `None` once it has been drawn.
     slate: Option<Slate>,
 }
 
-impl Painter {
-    pub(crate) fn new(task: &Plan, overlays: &overlays::Overlays) -> Result<Self, Failure> {
-        let view = Viewport::new(TextArea::of(&task.format), task.size);
-        let values = placeholders::complete(task.values.clone(), &task.probe);
-        let counters = Counters::of(&task.probe, &values);
-        let text = BurnIns::new(&overlays.text, &values, counters, &view)?;
-        let logo = overlays.logo.map(|settings| {
-            let png = task.logo.as_deref();
+impl PresetOverlays {
+    fn new(
+        scene: &Scene,
+        preset: &overlays::Overlays,
+        view: Viewport,
+        colour: Colour,
+    ) -> Result<Self, Failure> {
+        let (wanted, probe) = (&scene.overlays, &scene.probe);
+        let values = placeholders::complete(wanted.values.clone(), probe);
+        let text = BurnIns::new(&preset.text, &values, Counters::of(probe, &values), &view)?;
+
+        let logo = preset.logo.map(|settings| {
+            let png = wanted.logo.as_deref();
             let png = png.ok_or_else(|| internal("the preset's logo is missing from the task"))?;
-            let logo = Logo::new(png, task.colour.frames.matrix, &view)?;
+            let logo = Logo::new(png, colour.matrix, &view)?;
             let (position, size) = (settings.position, (logo.width, logo.height));
             let rect = rect_at(&view, position, size, text.height_at(position));
             Ok::<_, Failure>((logo, rect, settings.opacity_percent))
         });
         let logo = logo.transpose()?;
-        let slate = overlays.slate.as_ref().map(|slate| {
+
+        let slate = preset.slate.as_ref().map(|slate| {
             let logo = logo.as_ref().map(|(logo, ..)| logo.clone());
             Slate::new(slate, &values, logo, &view)
         });
-        let subtitles = (!task.subtitles.is_empty()).then(|| {
+
+        let subtitles = (!wanted.subtitles.is_empty()).then(|| {
             let edge = Position::ALL.into_iter().filter(|at| !at.is_top());
             let text_height = edge.map(|at| text.height_at(at)).max().unwrap_or(0);
             let mut bottom = rect_at(&view, Position::BottomCentre, (0, 0), text_height).y;
-            if let Some(((_, rect, _), settings)) = logo.as_ref().zip(overlays.logo)
+            if let Some(((_, rect, _), settings)) = logo.as_ref().zip(preset.logo)
                 && settings.position == Position::BottomCentre
             {
                 bottom = bottom.min(rect.y);
             }
             // The plain timecode burn-in takes up the lowest eighth.
-            let margin = view.height / if task.preset.burn_in.timecode { 8 } else { 20 };
-            let (bottom, rate) = (
-                bottom.min(view.height - margin),
-                task.probe.video.frame_rate,
-            );
-            Subtitles::new(task.subtitles.clone(), rate, bottom, &view)
+            let margin = view.height / if wanted.timecode { 8 } else { 20 };
+            let (cues, rate) = (wanted.subtitles.clone(), probe.video.frame_rate);
+            Subtitles::new(cues, rate, bottom.min(view.height - margin), &view)
         });
+
         Ok(Self {
             viewport: view,
             subtitles: subtitles.transpose()?,
-            mask: overlays.mask,
+            mask: preset.mask,
             slate: slate.transpose()?,
             logo,
             text,
@@ -74,27 +164,40 @@ impl Painter {
     }
 
     /// Draws the mask, the logo, the text and the subtitles on the frame at `index`.
-    pub(crate) fn draw(&self, frame: &mut Frame<'_>, index: u64) -> Result<(), Failure> {
-        let mut canvas = Canvas::new(self.viewport, frame);
+    fn draw(&self, canvas: &mut Canvas<'_>, index: u64) -> Result<(), Failure> {
         if let Some(mask) = self.mask {
             for bar in bars(mask, self.viewport.whole()) {
                 canvas.fill(bar, BLACK, scaled(u8::MAX, mask.opacity_percent));
             }
         }
         if let Some((logo, rect, opacity_percent)) = &self.logo {
-            logo.draw(&mut canvas, *rect, *opacity_percent);
+            logo.draw(canvas, *rect, *opacity_percent);
         }
-        self.text.draw(&mut canvas, index);
+        self.text.draw(canvas, index);
         self.subtitles
             .as_ref()
-            .map_or(Ok(()), |subtitles| subtitles.draw(&mut canvas, index))
+            .map_or(Ok(()), |subtitles| subtitles.draw(canvas, index))
     }
 
-    /// Turns a copy of the first frame into the slate.
-    pub(crate) fn draw_slate(&self, frame: &mut Frame<'_>) {
-        if let Some(slate) = &self.slate {
-            slate.draw(&mut Canvas::new(self.viewport, frame));
-        }
+    /// Makes the slate from a copy of the `first` frame. Later calls return `None`.
+    fn take_slate(
+        &mut self,
+        first: &gst::BufferRef,
+        info: &VideoInfo,
+        length: gst::ClockTime,
+    ) -> Result<Option<gst::Buffer>, Failure> {
+        let Some(slate) = self.slate.take() else {
+            return Ok(None);
+        };
+
+        let copy = first.copy_deep();
+        let mut copy = copy.map_err(|error| internal(&error.to_string()))?;
+        let frame = copy.make_mut();
+        frame.set_pts(gst::ClockTime::ZERO);
+        frame.set_duration(length);
+
+        Canvas::with(self.viewport, frame, info, |canvas| slate.draw(canvas))?;
+        Ok(Some(copy))
     }
 }
 

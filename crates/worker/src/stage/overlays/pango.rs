@@ -8,10 +8,10 @@ use protocol::failure::Failure;
 use protocol::media::elements::{SVG, TEXT};
 
 use crate::base::installed;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{
+    Caps, Pipeline, Running, app_sink, app_source, caps, chain, element, internal, raw_video,
+};
 
-/// The name of the element that draws.
-const DRAWER: &str = "drawer";
 /// Cairo draws nothing into a wider image.
 const CAIRO_WIDTH_MAX: usize = 32_767;
 
@@ -52,9 +52,12 @@ impl Line {
             markup_escape_text(text),
         );
 
-        let caps = format!("video/x-raw,format=BGRA,width={width},height={height},framerate=1/1");
-        let running = build(&caps, &format!("{SVG} name={DRAWER}"))?;
-        running.element(DRAWER)?.set_property("data", svg);
+        let frames = raw_video()
+            .with("format", "BGRA")
+            .with("width", width as u64)
+            .with("height", height as u64)
+            .with("framerate", (1, 1));
+        let running = build(frames, element(SVG).set("data", svg).into())?;
 
         let pixels = process(&running, vec![0; 4 * width * height])?;
         Ok(pixels.chunks_exact(4).map(|bgra| bgra[3]).collect())
@@ -71,11 +74,19 @@ impl Line {
         );
         let weight = if self.is_bold { " Bold" } else { "" };
         let rows = 5 * size;
-        let elements = format!(
-            "{TEXT} font-desc=\"DejaVu Sans{weight} {size}px\" halignment=left valignment=top line-alignment=left xpad=0 ypad=0 ! video/x-raw,format=ARGB,height={rows}"
-        );
+        let drawer = element(TEXT)
+            .set("font-desc", format!("DejaVu Sans{weight} {size}px"))
+            .set("halignment", "left")
+            .set("valignment", "top")
+            .set("line-alignment", "left")
+            .set("xpad", 0)
+            .set("ypad", 0);
+        let frames = raw_video()
+            .with("format", "ARGB")
+            .with("height", rows as u64);
 
-        let running = build("text/x-raw,format=pango-markup", &elements)?;
+        let markup_caps = caps("text/x-raw").with("format", "pango-markup");
+        let running = build(markup_caps, chain![drawer, frames])?;
         let pixels = process(&running, markup.into_bytes())?;
         let columns = pixels.len() / (4 * rows);
         if columns > CAIRO_WIDTH_MAX && !text.is_empty() {
@@ -109,13 +120,9 @@ impl Line {
 }
 
 /// Builds `elements` between a source with `caps` and a sink.
-fn build(caps: &str, elements: &str) -> Result<Running, Failure> {
-    let text = format!(
-        "appsrc name={} format=time caps={caps} ! {elements} ! appsink name={} sync=false async=false wait-on-eos=false",
-        Pipeline::SOURCE,
-        Pipeline::sink(0),
-    );
-    Running::build(&Pipeline { text })
+fn build(caps: Caps, elements: Pipeline) -> Result<Running, Failure> {
+    let sink = app_sink(0, 0).set("wait-on-eos", false);
+    Running::build(&chain![app_source().set("caps", caps), elements, sink])
 }
 
 /// Passes one buffer through `running`.

@@ -4,14 +4,13 @@ use std::cell::RefCell;
 use std::sync::{Arc, OnceLock};
 
 use gst::prelude::*;
-use gst_video::{VideoFormat, VideoFrameRef, VideoInfo};
-use protocol::media::Resolution;
-use protocol::media::probe::{Probe, VideoTrack};
+use gst_video::{VideoFormat, VideoInfo};
+use protocol::media::probe::Probe;
 use protocol::worker::LadderTask;
 
-use crate::decode::elements::{crop, upright};
-use crate::jobs::ladder::pipeline::{is_progressive, needs_tone_mapping};
+use crate::decode::elements::is_progressive;
 use crate::source::Input;
+use crate::stage;
 
 #[derive(Default)]
 struct Kept {
@@ -35,7 +34,9 @@ pub fn enable() {
 pub(crate) fn capture(task: &LadderTask, pad: &gst::Pad) {
     let video = &task.probe.video;
     let is_whole = task.frames.len() == video.frames;
-    if KEPT.with_borrow(Option::is_none) || !is_whole || !needs_no_filter(video) {
+    // Other frames are deinterlaced or reduced before the gate.
+    let is_as_decoded = matches!(video.codec.as_str(), "h264" | "hevc") && is_progressive(video);
+    if KEPT.with_borrow(Option::is_none) || !is_whole || !is_as_decoded {
         return;
     }
 
@@ -45,9 +46,8 @@ pub(crate) fn capture(task: &LadderTask, pad: &gst::Pad) {
         frame: Arc::clone(&frame),
     }));
 
-    let size = video.display.even();
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        if let Some(sample) = info.buffer().and_then(|buffer| copy(pad, buffer, size)) {
+        if let Some(sample) = info.buffer().and_then(|buffer| copy(pad, buffer)) {
             frame.get_or_init(|| sample);
         }
         gst::PadProbeReturn::Remove
@@ -63,31 +63,13 @@ pub(super) fn get(input: Input<'_>) -> Option<gst::Sample> {
     })
 }
 
-/// Whether the poster pipeline would output the same frame as the ladder's gate.
-fn needs_no_filter(video: &VideoTrack) -> bool {
-    matches!(video.codec.as_str(), "h264" | "hevc")
-        && (video.bit_depth, video.chroma.as_str()) == (8, "4:2:0")
-        && video.pixel_aspect == (1, 1)
-        && is_progressive(video)
-        && !needs_tone_mapping(video)
-        && crop(video).is_empty()
-        && upright(video).is_empty()
-}
-
-/// The decoder's own buffer would keep its pool alive.
-fn copy(pad: &gst::Pad, buffer: &gst::BufferRef, size: Resolution) -> Option<gst::Sample> {
+/// The decoder's own buffer would keep its pool alive. Frames of a GPU have another format.
+fn copy(pad: &gst::Pad, buffer: &gst::BufferRef) -> Option<gst::Sample> {
     let caps = pad.current_caps()?;
-    let info = VideoInfo::from_caps(&caps).ok()?;
-    let format = (info.format(), info.width(), info.height());
-    if format != (VideoFormat::I420, size.width, size.height) {
+    if VideoInfo::from_caps(&caps).ok()?.format() != VideoFormat::I420 {
         return None;
     }
 
-    let source = VideoFrameRef::from_buffer_ref_readable(buffer, &info).ok()?;
-    let mut copied = gst::Buffer::with_size(info.size()).ok()?;
-    let mut target = VideoFrameRef::from_buffer_ref_writable(copied.make_mut(), &info).ok()?;
-    source.copy(&mut target).ok()?;
-    drop(target);
-
+    let copied = stage::copy(buffer, &caps)?;
     Some(gst::Sample::builder().buffer(&copied).caps(&caps).build())
 }

@@ -2,24 +2,27 @@
 
 mod after_seek;
 pub mod first_frame;
-mod padding;
-pub mod pipeline;
-mod webp;
 
 use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
+use gst_video::VideoFormat;
 use gst_video::prelude::*;
-use protocol::failure::{Failure, FailureClass, FailureCode};
+use protocol::failure::Failure;
+use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Still};
-use protocol::media::poster::POSITIONS_PERMILLE;
-use protocol::media::{FrameRange, Resolution};
+use protocol::media::poster::{POSITIONS_PERMILLE, width_limit};
+use protocol::media::probe::Probe;
 use protocol::worker::StillsTask;
 
+use super::image::{self, Format, fit_width};
 use crate::base::cpu_wait::Timeout;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running, app_sink, chain, internal};
+use crate::decode::{self, Deinterlace, VideoDecoder};
+use crate::jobs::ladder::no_frames;
 use crate::source::Input;
+use crate::stage::{self, Request};
 use crate::write::output::Output;
 
 /// Number of consecutive frames (ten seconds) to decode if all keyframes are blank or the file is
@@ -32,36 +35,6 @@ const CONTRAST_MIN: u64 = 10;
 const FORMATS: [Format; 2] = [Format::Jpeg(82), Format::WebP(78)];
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Image format with its quality, at most 100.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Format {
-    Jpeg(u32),
-    WebP(u32),
-}
-
-impl Format {
-    const fn extension(self) -> &'static str {
-        match self {
-            Self::Jpeg(_) => "jpg",
-            Self::WebP(_) => "webp",
-        }
-    }
-
-    /// Caps and encoder. JFIF has one colour space, full-range BT.601; WebP has limited-range
-    /// BT.601 (RFC 9649, 2.5).
-    fn element(self) -> String {
-        match self {
-            Self::Jpeg(quality) => format!(
-                "video/x-raw,format=I420,colorimetry=1:4:7:1 ! jpegenc name={} quality={quality}",
-                Pipeline::encoder(0),
-            ),
-            Self::WebP(quality) => format!(
-                "video/x-raw,format=I420,colorimetry=2:4:7:1 ! webpenc quality={quality} speed=2"
-            ),
-        }
-    }
-}
-
 /// Renders `task` from `input` into `output`, and reports the number of written images.
 pub(crate) fn run(
     task: &StillsTask,
@@ -71,12 +44,13 @@ pub(crate) fn run(
 ) -> Result<Manifest, Failure> {
     let frame = choose_frame(task, input)?;
     let size = task.probe.video.display.even();
+    let colour = stage::rendition_colour(&task.probe.video);
     let total = (task.widths.len() * FORMATS.len()) as u64;
     let mut stills = Vec::new();
     for &width in &task.widths {
-        let resolution = fit_width(size, protocol::media::poster::width_limit(size, width));
+        let resolution = fit_width(size, width_limit(size, width));
         for format in FORMATS {
-            let image = encode(&frame, resolution, format)?;
+            let image = image::encode(&frame, colour, resolution, format)?;
             let stem = format!("thumb-{width}");
             stills.push(Still {
                 resolution,
@@ -95,22 +69,30 @@ pub(crate) fn run(
     })
 }
 
-/// Scales `size` down to `width`, with even sides; never up.
-pub(crate) fn fit_width(size: Resolution, width: u32) -> Resolution {
-    if size.width <= width {
-        return size;
-    }
-    let height = u64::from(size.height) * u64::from(width) / u64::from(size.width.max(1));
-    Resolution {
-        width,
-        height: u32::try_from(height).unwrap_or(u32::MAX),
-    }
-    .even()
+/// The frame stage that makes upright frames of the full size.
+fn plan(probe: &Probe) -> stage::Plan {
+    let request = Request {
+        deinterlace: Deinterlace::Linear,
+        ..Request::new(probe.video.display.even(), VideoFormat::I420)
+    };
+    stage::Plan::new(probe, request)
+}
+
+/// Decodes the frames of [`plan`], one at a time, to sink 0.
+pub(crate) fn describe(probe: &Probe) -> Result<Pipeline, Failure> {
+    let stage = plan(probe);
+    Ok(chain![
+        // One thread gives the first frame soonest; frame threads would fill their queue first.
+        VideoDecoder::new(probe, 1).describe()?,
+        stage.before_gate(),
+        stage.after_gate(),
+        app_sink(0, 1).set("async", true).set("wait-on-eos", false),
+    ])
 }
 
 /// The first frame that is not blank, or else the one with the most contrast.
 fn choose_frame(task: &StillsTask, input: &str) -> Result<gst::Sample, Failure> {
-    let description = pipeline::describe(&task.probe)?;
+    let description = describe(&task.probe)?;
     let input = Input::new(input, &task.probe);
     if task.probe.is_audio() {
         let first = FrameRange { start: 0, end: 1 };
@@ -156,11 +138,10 @@ fn choose_by_index(
         return Ok(sample);
     }
     // The keyframes of a short video can all be blank, so try the frames after the first.
-    let running = input.open_video(description, None)?;
-    let sink = running.sink(0)?;
+    let running = decode::open(input, description, None)?;
     running.play()?;
     for _ in 0..SEARCH_FRAMES {
-        let Some(sample) = next_frame(&running, &sink)? else {
+        let Some(sample) = running.next_sample(0, TIMEOUT)? else {
             break;
         };
         if keep_better(&mut best, sample)? {
@@ -175,32 +156,16 @@ fn first_of(
     description: &Pipeline,
     frames: FrameRange,
 ) -> Result<Option<gst::Sample>, Failure> {
-    if let Some(sample) = first_frame::get(input).filter(|_| frames.start == 0) {
-        return Ok(Some(sample));
+    if let Some(frame) = first_frame::get(input).filter(|_| frames.start == 0) {
+        return stage::convert(&plan(input.probe).settings, &frame).map(Some);
     }
 
-    let running = input.open_video(description, Some(frames))?;
-    let sink = running.sink(0)?;
+    let running = decode::open(input, description, Some(frames))?;
     running.play()?;
-    next_frame(&running, &sink)
+    running.next_sample(0, TIMEOUT)
 }
 
-/// The next decoded frame; `None` at the end.
-fn next_frame(running: &Running, sink: &gst_app::AppSink) -> Result<Option<gst::Sample>, Failure> {
-    let mut timeout = Timeout::after(TIMEOUT);
-    loop {
-        // Most frames arrive within this time. A frame doesn't end the wait for the bus below.
-        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(200)) {
-            return Ok(Some(sample));
-        }
-        if sink.is_eos() || timeout.has_expired() {
-            return Ok(None);
-        }
-        running.poll_bus()?;
-    }
-}
-
-/// Like [`next_frame`], but leaves errors on the bus.
+/// The next decoded frame; `None` at the end, or after an error.
 fn pull_sample(sink: &gst_app::AppSink) -> Option<gst::Sample> {
     let mut timeout = Timeout::after(TIMEOUT);
     loop {
@@ -212,9 +177,9 @@ fn pull_sample(sink: &gst_app::AppSink) -> Option<gst::Sample> {
 }
 
 fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sample, Failure> {
-    let running = input.open_video(description, None)?;
+    let running = decode::open(input, description, None)?;
     let sink = running.sink(0)?;
-    ignore_gaps(&sink)?;
+    ignore_gaps(&running.pad(&Pipeline::sink(0), "sink")?);
     after_seek::start_at_keyframe(&running, &input.probe.video.codec)?;
     // The demuxer must have read the headers before a seek.
     running.pause()?;
@@ -267,18 +232,15 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     }
 }
 
-/// Keeps gap events from `sink`. A demuxer sends them between the frames of a slide show, and the
+/// Keeps gap events from the `pad` of a sink. A demuxer sends them between the frames of a slide show, and the
 /// sink would preroll on one instead of on a frame.
-fn ignore_gaps(sink: &gst_app::AppSink) -> Result<(), Failure> {
-    let pad = sink.static_pad("sink");
-    let pad = pad.ok_or_else(|| internal("the sink has no pad"))?;
+fn ignore_gaps(pad: &gst::Pad) {
     pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, |_, info| {
         match info.event().map(|event| event.type_()) {
             Some(gst::EventType::Gap) => gst::PadProbeReturn::Handled,
             _ => gst::PadProbeReturn::Ok,
         }
     });
-    Ok(())
 }
 
 /// Keeps the better frame; returns whether the new one is not blank.
@@ -309,15 +271,6 @@ fn preroll(running: &Running, sink: &gst_app::AppSink) -> Result<gst::Sample, Fa
             return Err(no_frames());
         }
     }
-}
-
-fn no_frames() -> Failure {
-    Failure::new(
-        FailureClass::Input,
-        FailureCode::NoFrames,
-        "No frames could be decoded, so the file may be damaged. Export it again and upload the new file.",
-        "",
-    )
 }
 
 /// Brightness and contrast of a frame, from its luma plane.
@@ -365,80 +318,6 @@ impl FrameStats {
     }
 }
 
-/// Encodes the I420 `frame` as an image of `resolution`.
-pub(crate) fn encode(
-    frame: &gst::Sample,
-    resolution: Resolution,
-    format: Format,
-) -> Result<Vec<u8>, Failure> {
-    let is_built_in = matches!(format, Format::WebP(_)) && !webp::has_element_for(resolution);
-    let encoder = if is_built_in {
-        "video/x-raw,format=RGBA".to_owned()
-    } else {
-        format.element()
-    };
-    let is_jpeg = matches!(format, Format::Jpeg(_));
-    let detour = if is_jpeg && is_limited_bt601(frame) {
-        super::THROUGH_RGB
-    } else {
-        ""
-    };
-    // Scaling first leaves fewer pixels to convert.
-    let description = Pipeline {
-        text: format!(
-            "appsrc name={} format=time ! {} ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {detour}videoconvert ! {} ! appsink name={} sync=false async=false",
-            Pipeline::SOURCE,
-            Pipeline::SCALE,
-            resolution.width,
-            resolution.height,
-            encoder,
-            Pipeline::sink(0),
-        ),
-    };
-    let running = Running::build(&description)?;
-    if is_jpeg {
-        padding::install(&running)?;
-    }
-    let source = running
-        .element(Pipeline::SOURCE)?
-        .downcast::<gst_app::AppSrc>()
-        .map_err(|_| internal("the image encoder has no appsrc"))?;
-    source.set_caps(frame.caps_owned().as_ref());
-    running.play()?;
-    let mut buffer = frame
-        .buffer_owned()
-        .ok_or_else(|| internal("a frame has no buffer"))?;
-    let timed = buffer.make_mut();
-    timed.set_pts(gst::ClockTime::ZERO);
-    timed.set_dts(gst::ClockTime::NONE);
-    source
-        .push_buffer(buffer)
-        .and_then(|_| source.end_of_stream())
-        .map_err(|error| internal(&format!("the image encoder stopped: {error}")))?;
-    let sink = running.sink(0)?;
-    let sample = pull_sample(&sink);
-    let Some(buffer) = sample.as_ref().and_then(|sample| sample.buffer()) else {
-        running.poll_bus()?;
-        return Err(internal("the image encoder produced no image"));
-    };
-    let image = buffer
-        .map_readable()
-        .map_err(|error| internal(&error.to_string()))?;
-    if is_built_in {
-        return webp::encode(&image, resolution);
-    }
-    Ok(image.to_vec())
-}
-
-fn is_limited_bt601(frame: &gst::Sample) -> bool {
-    let info = frame.caps().map(gst_video::VideoInfo::from_caps);
-    info.and_then(Result::ok).is_some_and(|info| {
-        let colours = info.colorimetry();
-        colours.matrix() == gst_video::VideoColorMatrix::Bt601
-            && colours.range() != gst_video::VideoColorRange::Range0_255
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -450,13 +329,5 @@ mod tests {
         }
         let varied: Vec<u8> = (0..=199).cycle().take(64 * 64).collect();
         assert!(!FrameStats::of(&varied, 64, 64).is_blank());
-    }
-
-    #[test]
-    fn stills_are_never_wider_than_the_source() {
-        let size = |width, height| Resolution { width, height };
-        assert_eq!(fit_width(size(1920, 1080), 640), size(640, 360));
-        assert_eq!(fit_width(size(500, 280), 640), size(500, 280));
-        assert_eq!(fit_width(size(1080, 1920), 320), size(320, 568));
     }
 }

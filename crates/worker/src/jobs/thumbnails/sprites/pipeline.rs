@@ -1,4 +1,4 @@
-//! Pure: plans the scrubbing thumbnails and builds the ladder branch that produces them.
+//! Pure: plans the scrubbing thumbnails.
 //!
 //! Thumbnails are taken from the lowest rendition while it is encoded. This is almost free, and its
 //! frames are already upright and deinterlaced, with square pixels.
@@ -12,9 +12,6 @@
 use protocol::media::Resolution;
 use protocol::media::probe::Probe;
 use protocol::worker::Cells;
-
-use crate::base::pipeline::Pipeline;
-use crate::jobs::thumbnails::THROUGH_RGB;
 
 /// Longer side of a thumbnail in pixels.
 const LONG_SIDE: u32 = 192;
@@ -53,33 +50,12 @@ fn thumbnail_size(display: Resolution) -> Resolution {
     .even()
 }
 
-/// The branch from the lowest of `renditions` renditions to the sink for thumbnails, to be appended
-/// to a ladder.
-pub(crate) fn branch(renditions: usize, cells: &Cells) -> String {
-    let lowest = format!("tee{}", renditions.saturating_sub(1));
-    branch_from(&lowest, "", renditions, cells)
-}
-
-/// Like [`branch`], from `tee` to sink number `sink`. `download` copies the selected frames to
-/// system memory; it ends with `!`, or is empty.
-///
-/// Frames are converted to full-range BT.601, the only colour space of JPEG (JFIF).
-pub(crate) fn branch_from(tee: &str, download: &str, sink: usize, cells: &Cells) -> String {
-    format!(
-        " {tee}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {THROUGH_RGB}videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",
-        Pipeline::CELLS,
-        cells.size.width,
-        cells.size.height,
-        Pipeline::sink(sink),
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use protocol::media::FrameRate;
 
     use super::*;
-    use crate::jobs::ladder::pipeline::tests::probe;
+    use crate::base::fixtures::probe;
 
     #[test]
     fn there_is_a_thumbnail_per_second_up_to_a_limit() {

@@ -1,7 +1,8 @@
 //! Fits frames whose size or shape has changed in mid-stream into the probed frame size.
 
-use gst_video::{VideoConverter, VideoConverterConfig, VideoFrameRef, VideoInfo};
+use gst_video::VideoInfo;
 use protocol::media::Resolution;
+use protocol::media::probe::VideoTrack;
 
 /// Shapes that differ by less than this percentage are equal. Encoders round frame sizes, and the
 /// two conventions for the pixel aspect ratio of SD differ by 2.3%.
@@ -9,14 +10,42 @@ const TOLERANCE_PERCENT: u128 = 3;
 
 /// A frame size with its pixel aspect ratio.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Shape {
-    pub(super) size: Resolution,
-    pub(super) pixel_aspect: (u32, u32),
+pub(crate) struct Shape {
+    pub(crate) size: Resolution,
+    pub(crate) pixel_aspect: (u32, u32),
 }
 
 impl Shape {
+    pub(crate) const fn of(video: &VideoTrack) -> Self {
+        Self {
+            size: video.coded,
+            pixel_aspect: video.pixel_aspect,
+        }
+    }
+
+    pub(crate) fn of_frames(info: &VideoInfo) -> Self {
+        let (width, height, par) = (info.width(), info.height(), info.par());
+        Self {
+            size: Resolution { width, height },
+            pixel_aspect: (par.numer().unsigned_abs(), par.denom().unsigned_abs()),
+        }
+    }
+
+    /// The part of this probed shape that `frame` fills. Unless the video `has_stream_aspect`, the
+    /// frame's own pixel aspect ratio counts only if its proportions have changed.
+    pub(crate) fn filled_by(self, frame: Self, has_stream_aspect: bool) -> Resolution {
+        let as_probed = Self {
+            size: frame.size,
+            ..self
+        };
+        if !has_stream_aspect && as_probed.within(self) == self.size {
+            return self.size;
+        }
+        frame.within(self)
+    }
+
     /// The largest size within `target` at which a frame of this shape is not distorted.
-    pub(super) fn within(self, target: Self) -> Resolution {
+    fn within(self, target: Self) -> Resolution {
         let width = |it: Self| u128::from(it.size.width) * u128::from(it.pixel_aspect.0);
         let height = |it: Self| u128::from(it.size.height) * u128::from(it.pixel_aspect.1);
         let (own, other) = (width(self) * height(target), width(target) * height(self));
@@ -35,39 +64,6 @@ impl Shape {
             (shrink(width), height)
         };
         Resolution { width, height }
-    }
-}
-
-/// Scales frames, and centres them on black.
-#[derive(Debug)]
-pub(super) struct Padder {
-    converter: VideoConverter,
-    output: VideoInfo,
-}
-
-impl Padder {
-    /// Creates a padder that scales `input` frames to `inner`, within `output` frames.
-    pub(super) fn new(input: &VideoInfo, inner: Resolution, output: VideoInfo) -> Option<Self> {
-        let mut config = VideoConverterConfig::new();
-        let margin = |outer: u32, inner: u32| i32::try_from((outer - inner) / 2).ok();
-        // These multiples keep the chroma siting and the field order.
-        let rows = if input.is_interlaced() { 4 } else { 2 };
-        config.set_dest_x(margin(output.width(), inner.width)? / 2 * 2);
-        config.set_dest_y(margin(output.height(), inner.height)? / rows * rows);
-        config.set_dest_width(Some(inner.width.try_into().ok()?));
-        config.set_dest_height(Some(inner.height.try_into().ok()?));
-        let converter = VideoConverter::new(input, &output, Some(config)).ok()?;
-        Some(Self { converter, output })
-    }
-
-    pub(super) fn pad(&self, buffer: &gst::BufferRef, info: &VideoInfo) -> Option<gst::Buffer> {
-        let mut padded = super::blank_like(buffer, &self.output)?;
-        let target = padded.make_mut();
-        let from = VideoFrameRef::from_buffer_ref_readable(buffer, info).ok()?;
-        let mut to = VideoFrameRef::from_buffer_ref_writable(target, &self.output).ok()?;
-        self.converter.frame_ref(&from, &mut to);
-        drop(to);
-        Some(padded)
     }
 }
 

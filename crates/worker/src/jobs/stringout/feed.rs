@@ -1,10 +1,9 @@
-//! Centres frames on black, and sends them to the encoders.
+//! Sends the frames of a string-out to the encoders.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use gst_video::prelude::*;
-use gst_video::{VideoFormat, VideoFrameRef, VideoInfo};
+use gst_video::{VideoFormat, VideoInfo};
 use protocol::failure::Failure;
 use protocol::media::{FrameRate, Resolution};
 
@@ -15,7 +14,7 @@ const BLACK_LUMA: u8 = 16;
 const BLACK_CHROMA: u8 = 128;
 
 /// The input of the encoders.
-pub(super) struct Canvas {
+pub(super) struct Feed {
     source: gst_app::AppSrc,
     caps: gst::Caps,
     info: VideoInfo,
@@ -24,7 +23,7 @@ pub(super) struct Canvas {
     first: OnceLock<gst::Buffer>,
 }
 
-impl Canvas {
+impl Feed {
     pub(super) fn new(
         source: gst_app::AppSrc,
         size: Resolution,
@@ -50,41 +49,14 @@ impl Canvas {
         })
     }
 
-    pub(super) fn black(&self) -> Vec<u8> {
+    pub(super) fn black(&self) -> gst::Buffer {
         let mut pixels = vec![BLACK_CHROMA; self.info.size()];
         pixels[..self.info.offset()[1]].fill(BLACK_LUMA);
-        pixels
+        gst::Buffer::from_mut_slice(pixels)
     }
 
-    /// Copies the I420 frame in `sample` to the centre of a black frame.
-    pub(super) fn centred(&self, sample: &gst::Sample) -> Option<Vec<u8>> {
-        let info = VideoInfo::from_caps(sample.caps()?).ok()?;
-        let frame = VideoFrameRef::from_buffer_ref_readable(sample.buffer()?, &info).ok()?;
-        // Even margins keep the chroma aligned.
-        let left = self.info.width().checked_sub(info.width())? / 4 * 2;
-        let top = self.info.height().checked_sub(info.height())? / 4 * 2;
-        let mut pixels = self.black();
-        for plane in 0..3_u32 {
-            let [left, top, width, height] =
-                [left, top, info.width(), info.height()].map(|it| (it >> plane.min(1)) as usize);
-            let stride = |strides: &[i32]| usize::try_from(strides[plane as usize]).ok();
-            let from = frame
-                .plane_data(plane)
-                .ok()?
-                .chunks(stride(frame.plane_stride())?);
-            let to = &mut pixels[self.info.offset()[plane as usize]..];
-            let to = to.chunks_mut(stride(self.info.stride())?).skip(top);
-            for (from, to) in from.zip(to).take(height) {
-                to.get_mut(left..left + width)?
-                    .copy_from_slice(from.get(..width)?);
-            }
-        }
-        Some(pixels)
-    }
-
-    /// Sends `pixels` as each of the next frames, up to but excluding frame `end`.
-    pub(super) fn send_until(&self, pixels: Vec<u8>, end: u64) -> Result<(), gst::FlowError> {
-        let image = gst::Buffer::from_mut_slice(pixels);
+    /// Sends `image` as each of the next frames, up to but excluding frame `end`.
+    pub(super) fn send_until(&self, image: &gst::Buffer, end: u64) -> Result<(), gst::FlowError> {
         self.first.get_or_init(|| image.clone());
         let time = |frame| gst::ClockTime::from_nseconds(self.rate.frame_to_ns(frame));
         for frame in self.sent()..end {
