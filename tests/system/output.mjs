@@ -97,6 +97,18 @@ await test("a proxy archive has no path of an original", () => {
   assert(read("videos.zip").includes("Proxies/K001/C0001.mov"));
 });
 
+await test("download saves a preset's files to a folder, and keeps a different file", () => {
+  const line = "--json download --card K001 --preset h264-intra -o picked/";
+  assert.equal(JSON.parse(cli(line).stdout).downloaded, 1);
+  assert(read("picked/Proxies/K001/C0001.mov").equals(read("new/proxies/C0001.mov")));
+  assert.equal(JSON.parse(cli(line).stdout).present, 1);
+  put("picked/Proxies/K001/C0001.mov", "edited");
+  cli(line, 5);
+  assert.equal(`${read("picked/Proxies/K001/C0001.mov")}`, "edited");
+  cli(`${line} --force`);
+  assert.deepEqual(list("picked/Proxies/K001"), ["C0001.mov"]);
+});
+
 await test("download writes the video itself only under its own extension", () => {
   cli("download C0001 -o one.MOV");
   assert(read("one.MOV").equals(original));

@@ -193,6 +193,14 @@ class TransportTest(ScriptedTest):
         client.download("v", self.folder / "a.zip")
         self.assertEqual((node.requests[-1].path, node.requests[-1].body), ("/api/v1/archive.zip", b"videos=v"))
 
+    def test_a_download_is_verified_and_an_outdated_one_is_logged(self) -> None:
+        node = self.serve(respond(b"x", Reelmesh_Blake3="0" * 64), respond(b"x", Reelmesh_Outdated="lut"))
+        client = self.client(node)
+        self.assertEqual(self.code_of(lambda: client.download(PROXY, self.path), reelmesh.Error), "download_damaged")
+        with self.assertLogs("reelmesh", "WARNING") as logs:
+            client.download(PROXY, self.path)
+        self.assertRegex(logs.output[0], "is outdated.*lut")
+
     def test_warnings_in_headers_are_logged(self) -> None:
         client = self.client(self.serve(respond(b"x", Reelmesh_Remarks="Cut to 100%25.", Reelmesh_Missing_Files="2")))
         self.assertRaises(reelmesh.IncompleteError, client.export, "v", "edl", self.path)

@@ -188,9 +188,9 @@ pub(crate) enum VideoCommand {
     Show(library::show::Args),
     /// Download originals, proxies or MP4 files.
     ///
-    /// Several videos are downloaded as one ZIP archive. With --all, a project or the whole library
-    /// is downloaded to a folder. The frames of an image sequence are downloaded to a folder too.
-    #[command(after_help = examples!("download interview.mov -o interview.mov", "download interview.mov --mp4 --rendition 720p", "download sh010 --frames 1001-1010 -o sh010", "download --card A001 --proxies -o A001.zip", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
+    /// Several videos are downloaded as one ZIP archive, or to a folder. With --all, a project or the
+    /// whole library is downloaded to a folder. The frames of an image sequence are downloaded to a folder too.
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download interview.mov --mp4 --rendition 720p", "download sh010 --frames 1001-1010 -o sh010", "download --card A001 --proxies -o A001.zip", "download --bin Selects --proxies -o selects.zip", "download --card A001 --preset review -o Dailies/", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
     Download(library::download::Args),
     /// Rename a video.
     #[command(after_help = examples!("rename A001C003.mov interview.mov"))]

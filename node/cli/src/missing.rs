@@ -1,5 +1,7 @@
 //! Lists what a command could not deliver, and fails unless the user accepts a partial result.
 
+use api_types::library::download::{MISSING_FILES_HEADER, MissingFile};
+use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
 
 use crate::progress::Bars;
@@ -42,6 +44,24 @@ impl Missing {
     /// Prints a line of text or a `missing` event.
     pub(crate) fn add(&mut self, name: &str, reason: &str) {
         self.add_with(name, reason, json!({}));
+    }
+
+    pub(crate) fn add_files(&mut self, files: &[MissingFile]) {
+        for file in files {
+            self.add(&file.name, &file.reason);
+        }
+    }
+
+    /// Adds the files that became unavailable before the node sent the ZIP file with these headers.
+    pub(crate) fn add_unlisted(&mut self, headers: &HeaderMap) {
+        let count = headers.get(MISSING_FILES_HEADER);
+        let count = count.and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+        let reason = "they can't be read; see MISSING FILES.txt in the ZIP file";
+        self.add_several(
+            count.unwrap_or(0).saturating_sub(self.count),
+            "file",
+            reason,
+        );
     }
 
     /// Like [`Self::add`], with further `fields` for the event.

@@ -94,7 +94,8 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
         "/cluster/backup"
     };
     // Check the new backup before it replaces an older one.
-    let has_checksum = client.download_verified(path, &mut part).await?;
+    let headers = client.download(path, &mut part).await?;
+    let has_checksum = headers.contains_key(api_types::CHECKSUM_HEADER);
     let backup = match Backup::read(&temporary) {
         Ok(backup) => Some(backup),
         Err(error) if has_checksum && error.kind() == ErrorKind::Unsupported => None,

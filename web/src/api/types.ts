@@ -51,6 +51,7 @@ export type FrameStatus = Body<"FrameStatus">;
 export type Lut = Body<"Lut">;
 /** The files that an archive would have. */
 export type ArchiveSummary = Body<"ArchiveSummary">;
+export type DownloadList = Body<"DownloadList">;
 /** The analysis of an original. */
 export type Probe = Body<"Probe">;
 export type VideoError = Body<"VideoError">;

@@ -3,7 +3,7 @@
 import { BASE, encode, request, send } from "../api/client";
 import { at } from "../api/endpoint";
 import { downloadPosted } from "../lib/download";
-import type { ArchiveSummary, RenderAgain, RenderedAgain, Video } from "../api/types";
+import type { ArchiveSummary, DownloadList, RenderAgain, RenderedAgain, Video } from "../api/types";
 
 export function fetchVideo(id: string, signal?: AbortSignal) {
   return request<Video>("GET", `/videos/${encode(id)}`, { signal });
@@ -31,14 +31,22 @@ export async function downloadArchive(
   ids: readonly string[],
   media: "originals" | "proxies",
   name: string,
+  preset?: string,
 ): Promise<ArchiveSummary> {
-  const fields = { videos: ids.join(","), media, name };
+  const fields = { videos: ids.join(","), media, name, ...(preset ? { preset } : {}) };
   // First, since a refused download would say nothing on the page.
   const body = new URLSearchParams({ ...fields, summary: "true" });
   const response = await send("POST", "/archive", {}, { body });
   const summary = (await response.json()) as ArchiveSummary;
   downloadPosted(at(`${BASE}/archive`), fields);
   return summary;
+}
+
+/** The originals of many videos, with the paths that they have in a ZIP archive. */
+export async function listOriginals(ids: readonly string[]): Promise<DownloadList> {
+  const body = new URLSearchParams({ videos: ids.join(",") });
+  const list = (await (await send("POST", "/downloads", {}, { body })).json()) as DownloadList;
+  return { ...list, files: list.files.map((file) => ({ ...file, url: file.url.replace("/api/v1", BASE) })) };
 }
 
 /** Asks the cluster to render the piece with this frame next. Only a hint, so errors are ignored. */

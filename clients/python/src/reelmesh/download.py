@@ -137,6 +137,8 @@ def sync_folder(path: Path) -> None:
 def log_warnings(response: requests.Response, name: object) -> None:
     if remarks := response.headers.get("Reelmesh-Remarks"):
         log.warning("%s: %s", name, unquote(remarks))
+    if inputs := response.headers.get("Reelmesh-Outdated"):
+        log.warning("%s is outdated. Render it again to update it. Changed inputs: %s.", name, inputs)
     if count := response.headers.get("Reelmesh-Missing-Files"):
         log.warning("%s lacks %s of the requested files.", name, count)
 
@@ -149,7 +151,13 @@ def _receive(http: Transport, request: Request, file: BinaryIO, path: Path, acce
             reasons = unquote(response.headers.get("Reelmesh-Remarks", "MISSING FILES.txt in it would list them."))
             detail = f"{path} would lack {count} of the requested files. {reasons} Pass partial=True to save it anyway."
             raise IncompleteError("download_incomplete", detail)
-        file.writelines(_blocks(response, path))
+        hasher = blake3()
+        for block in _blocks(response, path):
+            file.write(block)
+            hasher.update(block)
+
+        if response.headers.get("Reelmesh-Blake3") not in (None, hasher.hexdigest()):
+            raise Error("download_damaged", f"The download of {path} has the wrong checksum. Try again.")
         log_warnings(response, path)
 
 

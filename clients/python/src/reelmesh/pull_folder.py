@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import functools
 import itertools
 import json
 import os
 import sys
 from collections.abc import Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +25,8 @@ from .transport import Transport
 if sys.platform != "win32":
     import fcntl
 
+# Frames that are downloaded at a time.
+PARALLEL = 4
 # Holds the journal and the incomplete downloads.
 STATE = ".reelmesh-pull/python"
 # Each pull replaces the list, which a checksum history would report as damage.
@@ -82,7 +86,8 @@ class PullFolder:
         self._record(entry)
 
         try:
-            saved = [self._download(http, file, *pair) for pair in zip(file.data["downloads"], targets)]
+            with ThreadPoolExecutor(PARALLEL) as pool:
+                saved = list(pool.map(functools.partial(self._download, http, file), file.data["downloads"], targets))
         except FileExistsError:
             # The next pull then chooses another path.
             self._record({**entry, "is_blocked": True})
@@ -109,7 +114,7 @@ class PullFolder:
         digest = Digest.of(target) if target.is_file() else None
 
         if digest is None or expected is None:
-            identity = json.dumps([expected or [file.data["fingerprint"], download["url"]], size_bytes])
+            identity = json.dumps([expected or [file.data["fingerprint"], download["url"]], download["path"]])
             partial = self._root / STATE / f"{blake3(identity.encode()).hexdigest()}.part"
             received = resume(http, download["url"], partial, download["path"], size_bytes, expected)
             expected = received.blake3

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::editing::format::OutputFormat;
 use crate::estimate::Estimate;
+use crate::library::download::Download;
 
 /// The name of a pulled file, without its extension, unless the request has a template.
 pub const NAME_TEMPLATE_DEFAULT: &str = "{source}_{timecode}";
@@ -179,7 +180,7 @@ pub struct PullFile {
     /// An estimate unless the file is `ready`; 0 for an `existing` one.
     pub size_bytes: u64,
     /// What to download. Empty unless the file is `ready`.
-    pub downloads: Vec<PullDownload>,
+    pub downloads: Vec<Download>,
 }
 
 /// `movie`: one file with a range of the video. `frames`: a folder with the original frames of an
@@ -205,19 +206,6 @@ pub enum PullFileStatus {
     Ready,
     Existing,
     Failed,
-}
-
-/// One file to save.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct PullDownload {
-    /// Its path in the pull.
-    pub path: String,
-    /// A path on the node, starting with `/api/v1/`. It supports ranges.
-    pub url: String,
-    pub size_bytes: u64,
-    /// `null` for in-place media that hasn't been hashed.
-    pub blake3: Option<String>,
 }
 
 /// An event, and the file that has its frames.

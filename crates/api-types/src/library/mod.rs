@@ -1,5 +1,6 @@
 //! Pure: videos, and how they are found, organised and deleted.
 
+pub mod download;
 pub mod field_import;
 pub mod folder;
 pub mod original;

@@ -1,45 +1,43 @@
-//! Pure: gives the files in an archive unique paths that are valid on every operating system.
+//! Pure: gives the files of a download unique paths that are valid on every operating system.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::CardId;
-use protocol::name::{folded, numbered, portable};
+use protocol::id::{BlobHash, CardId};
+use protocol::name::{FILE_NAME_BYTES_MAX, folded, numbered, portable, portable_name};
 
-/// The requested path of a file in the archive.
-#[derive(Debug, Clone, Copy)]
-pub struct RequestedPath<'a> {
-    /// The id and name of the camera card that the file is on. The card becomes a folder.
-    pub card: Option<(CardId, &'a str)>,
-    /// The file's path on the card, or its name if it has no card.
-    pub path: &'a str,
+/// Hands out the paths of one download. Case is ignored, as on Windows and macOS.
+#[derive(Debug, Default)]
+pub struct Paths {
+    taken: BTreeSet<String>,
+    /// Cameras often give every card the same name, but each card still gets its own folder.
+    cards: BTreeMap<CardId, String>,
 }
 
-/// Returns a unique, portable path for each of `files`, in order.
-pub fn paths<'a>(files: impl IntoIterator<Item = RequestedPath<'a>>) -> Vec<String> {
-    let mut taken = BTreeSet::new();
-    // Cameras often give every card the same name, but each card still gets its own folder.
-    let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
-    let files = files.into_iter();
-    let placed = files.map(|RequestedPath { card, path }| {
+impl Paths {
+    /// Makes `path` portable, and adds a number if it is taken.
+    pub fn unique(&mut self, path: &str) -> String {
         let path = portable(path);
-        let Some((id, name)) = card else {
-            return unique(&mut taken, &path);
-        };
-        let folder = folders
-            .entry(id)
-            .or_insert_with(|| unique(&mut taken, &portable(&name.replace('/', "_"))));
-        let path = format!("{folder}/{path}");
-        unique(&mut taken, &path)
-    });
-    placed.collect()
+        let mut paths = (1_u64..).map(|number| numbered(&path, number));
+        let free = paths.find(|path| self.taken.insert(folded(path)));
+        free.expect("there are enough numbers")
+    }
+
+    /// Like [`Self::unique`], below the folder of the card that is called `name`.
+    pub fn on_card(&mut self, card: CardId, name: &str, path: &str) -> String {
+        if !self.cards.contains_key(&card) {
+            let folder = self.unique(&portable_name(name));
+            self.cards.insert(card, folder);
+        }
+        self.unique(&format!("{}/{}", self.cards[&card], portable(path)))
+    }
 }
 
-/// Adds a number to `path` if it is taken. The comparison is case-insensitive, as on Windows and
-/// macOS.
-fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
-    let paths = (1_u64..).map(|number| numbered(path, number));
-    let mut free = paths.filter(|path| taken.insert(folded(path)));
-    free.next().expect("there are enough numbers")
+/// An alternative for a name that is taken, with room for an extension of three letters. It depends
+/// only on `id`, so exports, downloads and delivery folders can find it again.
+pub fn distinct(name: &str, id: &str) -> String {
+    let ending = format!("-{}", &BlobHash::of(id.as_bytes()).short()[..8]);
+    let room = FILE_NAME_BYTES_MAX - ".mov".len() - ending.len();
+    format!("{}{ending}", &name[..name.floor_char_boundary(room)])
 }
 
 #[cfg(test)]
@@ -48,11 +46,12 @@ mod tests {
 
     fn check(files: &[(Option<(u8, &str)>, &str)], expected: &[&str]) {
         let card = |number: u8| CardId::of_key(&number.to_string());
-        let requested = files.iter().map(|(on, path)| RequestedPath {
-            card: on.map(|(number, name)| (card(number), name)),
-            path,
+        let mut paths = Paths::default();
+        let placed = files.iter().map(|(on, path)| match on {
+            Some((number, name)) => paths.on_card(card(*number), name, path),
+            None => paths.unique(path),
         });
-        assert_eq!(paths(requested), expected);
+        assert_eq!(placed.collect::<Vec<_>>(), expected);
     }
 
     #[test]
@@ -112,7 +111,8 @@ mod tests {
             check(&[(None, name)], &[written]);
         }
         let long = format!("{}.mov", "é".repeat(200));
-        let placed = paths([&long, &long].map(|path| RequestedPath { card: None, path }));
+        let mut paths = Paths::default();
+        let placed = [&long, &long].map(|path| paths.unique(path));
         assert!(placed.iter().all(|path| path.len() <= 255));
         assert!(placed[0].ends_with("é.mov") && placed[1].ends_with("é-2.mov"));
     }

@@ -3,6 +3,7 @@
 pub(crate) mod bins_and_tags;
 pub(crate) mod checksum_file;
 pub(crate) mod cursor;
+pub(crate) mod downloads;
 mod field_changes;
 pub(crate) mod field_import;
 pub(crate) mod fields;
@@ -21,5 +22,3 @@ pub(crate) mod trash;
 pub(crate) mod trash_comments;
 pub(crate) mod trash_subclips;
 pub(crate) mod video;
-pub(crate) mod zip_download;
-pub(crate) mod zip_stream;

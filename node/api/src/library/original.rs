@@ -21,8 +21,8 @@ use node_storage::blob;
 use protocol::id::{BlobHash, VideoId};
 use protocol::safety::SafetyState;
 
+use super::downloads;
 use super::sequence::is_sequence;
-use super::zip_download;
 use crate::access::audit_log;
 use crate::error::Error;
 use crate::server::extract::{Id, text};
@@ -107,7 +107,7 @@ pub(crate) fn needs_entry(api: &Api, who: Principal, video: VideoId, headers: &H
 pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<Response, Error> {
     api.transient.uses.add([id]);
     if is_sequence(api, id) {
-        return Box::pin(zip_download::of_sequence(api, id)).await;
+        return Box::pin(downloads::zip_of_sequence(api, id)).await;
     }
     let found = find(api, id).await?;
     let etag = format!("\"{}\"", found.hash);

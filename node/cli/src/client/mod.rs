@@ -18,7 +18,6 @@ mod version;
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use api_types::CHECKSUM_HEADER;
 use api_types::review::SkippedVideos;
 use api_types::storage::deletions::KeptCopies;
 use percent_encoding::percent_decode_str;
@@ -30,7 +29,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
-use super::output::{Interrupt, Part};
+use super::output::Interrupt;
 use super::{Error, Kind, Shared};
 use crate::access::login;
 use crate::progress::print_notice;
@@ -288,16 +287,6 @@ impl Client {
         self.parse(&body)
     }
 
-    /// Posts a form, whose values need no encoding, and parses the response.
-    pub(crate) async fn post_form<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        form: &str,
-    ) -> Result<T, Error> {
-        let body = self.exchange(&Request::form(path, form)).await?;
-        self.parse(&body)
-    }
-
     /// Sends `body` and ignores the response.
     pub(crate) async fn change(
         &self,
@@ -379,123 +368,6 @@ impl Client {
             }
         }
         error
-    }
-
-    /// Downloads `path` into `part` and closes it. It is verified if the node sends a checksum.
-    pub async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
-        self.download_observed(path, part, &mut |_| ()).await?;
-        Ok(())
-    }
-
-    /// Like [`Self::download`], and returns whether the node sent a checksum.
-    pub async fn download_verified(&self, path: &str, part: &mut Part) -> Result<bool, Error> {
-        let headers = self.download_observed(path, part, &mut |_| ()).await?;
-        Ok(headers.contains_key(CHECKSUM_HEADER))
-    }
-
-    /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
-    /// `see`.
-    pub(crate) async fn download_form(
-        &self,
-        path: &str,
-        form: &str,
-        part: &mut Part,
-        see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<header::HeaderMap, Error> {
-        self.download_as(Request::form(path, form), part, see).await
-    }
-
-    /// Like [`Self::download`], and passes every chunk to `see`. Returns the response headers.
-    pub(crate) async fn download_observed(
-        &self,
-        path: &str,
-        part: &mut Part,
-        see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<header::HeaderMap, Error> {
-        let result = self.download_as(Request::get(path, &[]), part, see).await;
-        let videos = path.strip_prefix("/videos/");
-        match (result, videos.and_then(|it| it.strip_suffix("/original"))) {
-            // A node closes the connection at the first damaged chunk that it can't replace.
-            (Err(error), Some(id)) if error.kind() == Kind::Unreachable => {
-                if !Box::pin(self.answers()).await {
-                    return Err(error);
-                }
-                let message = "the download stopped although the node is online, so the stored original is probably damaged";
-                let hint = format!(
-                    "run `reelmesh originals verify {id}` to check and repair it; if it is archived, a manager must add --include-archives"
-                );
-                let error = Error::new(Kind::Unreachable, message).hint(hint);
-                Err(error.coded("original_damaged".to_owned()))
-            }
-            (result, _) => result,
-        }
-    }
-
-    async fn download_as(
-        &self,
-        mut request: Request<'_>,
-        part: &mut Part,
-        see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<header::HeaderMap, Error> {
-        (request.timeout, request.is_download) = (Some(DOWNLOAD_MAX), true);
-        let mut response = self.open(&request).await?;
-        let headers = response.headers().clone();
-        let mut hasher = Box::new(blake3::Hasher::new());
-
-        // Without progress, each other node is tried only once: a damaged file fails at the same
-        // offset on all of them.
-        let (mut others, mut resumed_at) = (self.nodes.len() - 1, 0);
-        loop {
-            match response.chunk().await {
-                Ok(Some(chunk)) => {
-                    see(&chunk);
-                    hasher.update(&chunk);
-                    part.write(&chunk)?;
-                }
-                Ok(None) => break,
-                Err(error) => {
-                    let error = self.node().unreachable(&error).into();
-                    let has_progress = part.size_bytes() > resumed_at;
-                    let tag = headers.get(header::ETAG);
-                    let Some(tag) = tag.filter(|_| has_progress || others > 0) else {
-                        return Err(error);
-                    };
-
-                    others -= usize::from(!has_progress);
-                    resumed_at = part.size_bytes();
-                    request.rest = Some((resumed_at, tag.clone()));
-                    response = Box::pin(self.rest(&request)).await.ok_or(error)?;
-                }
-            }
-        }
-
-        let expected = headers.get(CHECKSUM_HEADER);
-        if expected.is_some_and(|it| it.as_bytes() != hasher.finalize().to_hex().as_bytes()) {
-            let message = format!("the download from {} has a wrong checksum", self.shown());
-            return Err(Error::new(Kind::Failed, message).hint("run the command again"));
-        }
-        part.set_source_name(filename_in(&headers));
-        part.close()?;
-        Ok(headers)
-    }
-
-    /// Resumes a download on the next node, and waits for one if none responds. Returns `None` if the
-    /// node can't send the rest of the same file.
-    async fn rest(&self, request: &Request<'_>) -> Option<Response> {
-        let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
-        self.current.store(next, Ordering::Relaxed);
-
-        let mut opened = self.open(request).await;
-        if opened
-            .as_ref()
-            .is_err_and(|error| error.kind() == Kind::Unreachable)
-        {
-            self.fail_over().await.ok()?;
-            opened = self.open(request).await;
-        }
-        opened
-            .ok()
-            .filter(|it| it.status() == StatusCode::PARTIAL_CONTENT)
     }
 
     /// Builds a mutating request. If there are several nodes and the path supports it, the request
@@ -687,6 +559,7 @@ mod tests {
     use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
     use super::*;
+    use crate::output::Part;
 
     const FINE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
     const BUSY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 88\r\n\r\n\

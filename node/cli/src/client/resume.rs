@@ -3,14 +3,13 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use reqwest::header::HeaderValue;
-use reqwest::{Method, Response};
+use reqwest::Method;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
+use super::Client;
 use super::endpoint::Request;
-use super::{Client, DOWNLOAD_MAX};
 use crate::progress::print_notice;
 use crate::stall::EXPLAIN_AFTER;
 use crate::{Error, Kind, table};
@@ -48,6 +47,18 @@ impl Client {
         self.parse(&self.exchange_with_retry(&request).await?)
     }
 
+    /// Fetches the list or the summary of a download, for which the node looks up every file. With
+    /// a `form`, it is posted.
+    pub(crate) async fn slow_fetch<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        form: Option<&str>,
+    ) -> Result<T, Error> {
+        let mut request = form.map_or(Request::get(path, &[]), |it| Request::form(path, it));
+        request.timeout = Some(super::DOWNLOAD_MAX);
+        self.parse(&Box::pin(self.exchange(&request)).await?)
+    }
+
     async fn exchange_with_retry(&self, request: &Request<'_>) -> Result<Vec<u8>, Error> {
         let began = Instant::now();
         let mut is_explained = false;
@@ -68,28 +79,14 @@ impl Client {
         }
     }
 
-    /// Starts a download at `offset`, if the file has the entity tag `tag`. The status of the
-    /// response says whether it is the whole file instead.
-    pub(crate) async fn open_from(
-        &self,
-        path: &str,
-        offset: u64,
-        tag: &str,
-    ) -> Result<Response, Error> {
-        let tag = HeaderValue::try_from(format!("\"{tag}\"")).ok();
-        let request = Request {
-            timeout: Some(DOWNLOAD_MAX),
-            is_download: true,
-            rest: tag.filter(|_| offset > 0).map(|tag| (offset, tag)),
-            ..Request::get(path, &[])
-        };
-        Box::pin(self.open(&request)).await
+    pub(super) fn next_node(&self) {
+        let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
+        self.current.store(next, Ordering::Relaxed);
     }
 
     /// Moves on to the next node after a failed download, and waits until a node responds.
     pub(crate) async fn fail_over(&self) -> Result<(), Error> {
-        let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
-        self.current.store(next, Ordering::Relaxed);
+        self.next_node();
         tokio::time::sleep(RETRY_EVERY).await;
         let me = self.fetch_with_retry::<serde::de::IgnoredAny>("/me", &[]);
         me.await.map(drop)

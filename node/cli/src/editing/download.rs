@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::format;
 use crate::Error;
 use crate::client::Client;
-use crate::output::{self, Folder, Part};
+use crate::output::{self, Destination};
 
 /// Options that say where a download goes.
 #[derive(Debug, clap::Args)]
@@ -28,15 +28,8 @@ impl Target {
     ) -> Result<PathBuf, Error> {
         if !output::is_folder(&self.output) {
             format::check_zip(&self.output, name)?;
-            let mut part = Part::named(&self.output, self.force)?;
-            client.download(source, &mut part).await?;
-            part.commit()?;
-            return Ok(self.output.clone());
         }
-        let folder = Folder::new(&self.output, self.force);
-        let mut part = folder.stage(name)?;
-        client.download(source, &mut part).await?;
-        folder.commit(vec![part]).await?;
-        Ok(self.output.join(name))
+        let destination = Destination::open(&self.output, self.force)?;
+        Ok(destination.save(client, source, name, None).await?.0)
     }
 }

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use api_types::library::video::MISSING_FILES_HEADER;
+use api_types::library::download::MISSING_FILES_HEADER;
 use percent_encoding::percent_decode_str;
 use reqwest::header::HeaderMap;
 

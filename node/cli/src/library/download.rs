@@ -1,20 +1,23 @@
-//! `reelmesh download`: downloads one video as a plain file, or several as a ZIP archive.
+//! `reelmesh download`: downloads one video as a plain file, or several into a folder or a ZIP archive.
 
 use std::path::{Path, PathBuf};
 
-use api_types::editing::proxy::{Proxies, ProxyStatus};
-use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
+use api_types::library::download::{ArchiveSummary, DownloadList};
+use api_types::library::video::Video;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use protocol::id::{ProjectId, VideoId};
 use protocol::search::MediaKind;
 use protocol::sequence::set::FrameSet;
-use reqwest::header::HeaderMap;
+use serde_json::json;
 
 use super::filter::Filter;
 use super::{download_all, download_mp4, ls, sequence};
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
+use crate::client::transfer::warn_outdated;
 use crate::missing::{self, Missing};
-use crate::output::{self, Part};
+use crate::output::folder::Totals;
+use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
 
@@ -31,6 +34,9 @@ pub(crate) struct Args {
     /// Download the latest proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
+    /// Download each video's proxy, review file or master with this preset.
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["mp4", "frames", "all"])]
+    preset: Option<String>,
     /// Download each video as an MP4 file with H.264 and AAC, remuxed from its largest rendition.
     /// `--output` is then a file or a folder, and defaults to the current folder.
     #[arg(long, conflicts_with_all = ["proxies", "frames", "all"])]
@@ -39,22 +45,22 @@ pub(crate) struct Args {
     #[arg(long, value_name = "NAME", value_parser = download_mp4::parse_rendition, requires = "mp4")]
     rendition: Option<String>,
     /// Output file. To save a single video directly instead of as a ZIP archive, give this file the
-    /// same extension as the video (`.mov` with `--proxies`). The default is `videos.zip`. With
-    /// `--all`, this is a folder. For one image sequence, it is a folder unless it ends in `.zip`,
-    /// and the default is the name of the shot.
+    /// same extension as the video (`.mov` with `--proxies`). The default is `videos.zip`. It is
+    /// a folder with `--all`, or if it ends with `/`. For one image sequence, it is a folder unless
+    /// it ends in `.zip`, and the default is the name of the shot.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
     /// Download only these frames of an image sequence, such as 1001-1010, 1001-1009x2 or
     /// 1001,1005.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true, conflicts_with_all = ["proxies", "all"])]
     frames: Option<FrameSet>,
-    /// In a ZIP archive, put different files with the same name into separate folders, so that an NLE
+    /// Put different files with the same name into separate folders, so that an NLE
     /// doesn't link to the wrong one. With `=false`, they are numbered instead [default: true].
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", conflicts_with_all = ["mp4", "all"])]
     separate_names: Option<bool>,
     #[command(flatten)]
     partial: missing::Args,
-    /// Replace an existing file.
+    /// Replace existing files.
     #[arg(long)]
     force: bool,
     /// Download the whole library, or all of `--project`, to a folder: originals, all card files,
@@ -66,6 +72,30 @@ pub(crate) struct Args {
     /// and modification time.
     #[arg(long, requires = "all")]
     verify: bool,
+}
+
+impl Args {
+    const fn is_for_proxies(&self) -> bool {
+        self.proxies || self.preset.is_some()
+    }
+
+    /// The form that selects the files of `videos`.
+    fn form(&self, videos: &[Video]) -> String {
+        let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
+        let files = match &self.preset {
+            Some(name) => format!("preset={}", encoded(name)),
+            None if self.proxies => "media=proxies".to_owned(),
+            None => "media=originals".to_owned(),
+        };
+        format!("{files}&videos={}", ids.join(","))
+    }
+
+    fn route(&self, path: &str) -> String {
+        match self.separate_names {
+            Some(false) => format!("{path}?separate_names=false"),
+            _ => path.to_owned(),
+        }
+    }
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -97,7 +127,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             error
         });
     }
-    if args.mp4 || args.proxies {
+    if args.mp4 || args.is_for_proxies() {
         for video in &videos {
             sequence::print_warnings(video);
         }
@@ -112,25 +142,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return Box::pin(download.run(shared, &client, &videos)).await;
     }
     if let Some(folder) = frames_folder(&args, &videos)? {
-        let (video, range) = (&videos[0], args.frames.as_ref());
-        let frames = sequence::download::run(
-            shared,
-            &client,
-            video,
-            range,
-            &folder,
-            args.force,
-            args.partial,
-        );
-        return Box::pin(frames).await;
+        let list = frames(&client, &args, &videos[0]).await?;
+        return Box::pin(save_folder(shared, &client, &args, list, &folder, "frame")).await;
     }
-    Box::pin(save(shared, &client, &args, &videos, target)).await
+    if output::is_folder(&target) {
+        let (route, form) = (args.route("/downloads"), args.form(&videos));
+        let list = client.slow_fetch(&route, Some(&form)).await?;
+        return Box::pin(save_folder(shared, &client, &args, list, &target, "file")).await;
+    }
+    Box::pin(save_file(shared, &client, &args, &videos, &target)).await
 }
 
 /// The folder to write frames to; `None` unless one image sequence is downloaded without an archive.
 fn frames_folder(args: &Args, videos: &[Video]) -> Result<Option<PathBuf>, Error> {
     let only = match videos {
-        [video] if !args.proxies => video.sequence.as_ref(),
+        [video] if !args.is_for_proxies() => video.sequence.as_ref(),
         _ => None,
     };
     let folder = only.and_then(|found| match &args.output {
@@ -152,108 +178,154 @@ fn frames_folder(args: &Args, videos: &[Video]) -> Result<Option<PathBuf>, Error
     Ok(folder)
 }
 
-/// Downloads `videos` to one file.
-async fn save(
+/// Downloads the frames of one image sequence, or the files of `videos`, into the folder `root`.
+async fn save_folder(
+    shared: &Shared,
+    client: &Client,
+    args: &Args,
+    mut list: DownloadList,
+    root: &Path,
+    item: &str,
+) -> Result<(), Error> {
+    let bars = Bars::new(shared);
+    let mut missing = Missing::new(&bars, args.partial);
+    let absent = args
+        .frames
+        .as_ref()
+        .and_then(|set| Some((set, list.missing.pop()?)));
+
+    let mut folder = Folder::new(root, args.force);
+    let saved = folder.save_list(client, &bars, &list, &mut missing).await?;
+    let Totals {
+        downloaded,
+        present,
+        ..
+    } = folder.totals;
+    let size_bytes: u64 = saved.iter().map(|file| file.digest.size_bytes).sum();
+    let result = json!({
+        "file": root, "files": saved.len(), "size_bytes": size_bytes, "left_out": missing.count(),
+        "downloaded": downloaded, "present": present,
+    });
+    output::print(shared, &result, || {
+        let rest = match present {
+            0 => String::new(),
+            _ => format!("; {present} already there"),
+        };
+        format!(
+            "Downloaded {} to {}{rest}.",
+            table::count(downloaded, item),
+            root.display()
+        )
+    });
+
+    if let Some((set, first)) = absent {
+        missing.add_several(set.count() - list.files.len() as u64, item, &first.reason);
+    }
+    missing.check("download", item)
+}
+
+async fn frames(client: &Client, args: &Args, video: &Video) -> Result<DownloadList, Error> {
+    let set = args.frames.as_ref();
+    let query = set.map(|set| format!("?frames={}", encoded(&set.to_string())));
+    let route = format!(
+        "/videos/{}/downloads{}",
+        video.id,
+        query.unwrap_or_default()
+    );
+
+    let list: DownloadList = client.slow_fetch(&route, None).await?;
+    if list.files.is_empty() {
+        let suffix = set.map(|set| format!(" in {set}"));
+        let name = table::printable(&video.filename);
+        let message = format!("{name} has no frames{}", suffix.unwrap_or_default());
+        return Err(Error::new(Kind::NotFound, message));
+    }
+    Ok(list)
+}
+
+/// Downloads `videos` to one file: a ZIP archive, unless it has the extension of the only video.
+async fn save_file(
     shared: &Shared,
     client: &Client,
     args: &Args,
     videos: &[Video],
-    target: PathBuf,
+    target: &Path,
 ) -> Result<(), Error> {
-    let is_plain = videos.iter().any(|video| {
-        let name = if args.proxies {
-            "proxy.mov"
-        } else {
-            &video.filename
-        };
-        has_extension_of(&target, name)
-    });
+    let is_plain = if args.is_for_proxies() {
+        has_extension_of(target, "proxy.mov")
+            || (args.preset.is_some() && has_extension_of(target, "review.mp4"))
+    } else {
+        videos
+            .iter()
+            .any(|it| has_extension_of(target, &it.filename))
+    };
     if is_plain && videos.len() > 1 {
-        let message = format!(
-            "{} videos match, but {} can hold only one",
-            videos.len(),
-            target.display()
-        );
+        let (count, path) = (videos.len(), target.display());
+        let message = format!("{count} videos match, but {path} can hold only one");
         return Err(Error::new(Kind::Usage, message)
             .hint("use an ID from `reelmesh ls`, or download to a .zip file"));
     }
-    let mut part = Part::named(&target, args.force)?;
-    let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
-    let media = if args.proxies { "proxies" } else { "originals" };
-    let form = format!("media={media}&videos={}", ids.join(","));
-
-    let summary: ArchiveSummary = client
-        .post_form("/archive", &format!("{form}&summary=true"))
-        .await?;
-    let left_out = ids.len() as u64 - summary.files;
-    let bars = Bars::for_output(shared, &target);
+    let mut part = Part::named(target, args.force)?;
+    let bars = Bars::for_output(shared, target);
     let mut missing = Missing::new(&bars, args.partial);
-    if is_plain && !args.proxies {
-        for other in &videos[0].parts {
+    let (name, form) = (output::name(target), args.form(videos));
+
+    let (files, size_bytes, left_out) = if is_plain {
+        for other in videos[0].parts.iter().filter(|_| !args.is_for_proxies()) {
             let reason = "The recording consists of several files. To get all of them, download it to a .zip file.";
             missing.add(&other.filename, reason);
         }
         // A file with the recording's name would be taken for all of it.
         missing.check("download", "file")?;
-    } else {
-        for file in &summary.missing {
-            missing.add(&file.name, &file.reason);
+
+        let mut source = format!("/videos/{}/original", videos[0].id);
+        let mut size_bytes = videos[0].size_bytes;
+        if args.is_for_proxies() {
+            let list: DownloadList = client.slow_fetch("/downloads", Some(&form)).await?;
+            let proxy = list.files.into_iter().next().unwrap_or_default();
+            (source, size_bytes) = (proxy.url.replacen("/api/v1", "", 1), proxy.size_bytes);
         }
-    }
-    if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
-        bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
-    }
-
-    let (files, size_bytes) = match videos {
-        [video] if is_plain && summary.parts > 0 => (1, video.size_bytes),
-        _ => (summary.files + summary.parts, summary.size_bytes),
-    };
-    let name = output::name(&target);
-    let progress = Progress::new(&bars, &target, &name, size_bytes);
-    let mut see = |bytes: &[u8]| {
-        progress.advance(bytes.len() as u64);
-    };
-    let headers = if is_plain {
-        let source = source(client, &videos[0], args.proxies).await?;
-        client.download_observed(&source, &mut part, &mut see).await
+        let progress = Progress::new(&bars, target, &name, size_bytes);
+        client
+            .download_file(&source, &mut part, Some(&progress))
+            .await?;
+        progress.clear();
+        (1, size_bytes, 0)
     } else {
-        let path = match args.separate_names {
-            Some(false) => "/archive?separate_names=false",
-            _ => "/archive",
-        };
-        client.download_form(path, &form, &mut part, &mut see).await
-    }?;
-    progress.clear();
+        let summary = format!("{form}&summary=true");
+        let route = args.route("/archive");
+        let summary: ArchiveSummary = client.slow_fetch(&route, Some(&summary)).await?;
+        missing.add_files(&summary.missing);
+        for path in &summary.outdated {
+            warn_outdated(path);
+        }
+        if !args.is_for_proxies() && videos.iter().any(|video| !video.cards.is_empty()) {
+            bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
+        }
+
+        let progress = Progress::new(&bars, target, &name, summary.size_bytes);
+        let headers = client
+            .download_form(&route, &form, &mut part, &progress)
+            .await?;
+        progress.clear();
+        missing.add_unlisted(&headers);
+        let left_out = videos.len() as u64 - summary.files;
+        (summary.files + summary.parts, summary.size_bytes, left_out)
+    };
     part.commit()?;
-    if shared.json {
-        let line = serde_json::json!({
-            "file": target, "files": files, "size_bytes": size_bytes, "left_out": left_out
-        });
-        output::report(Some(&target), line);
-    } else {
-        let files = table::count(files, "file");
-        output::report(Some(&target), format!("Downloaded {files} to {name}."));
-    }
 
-    missing.check("download", "file")?;
-    if args.partial.is_accepted() {
-        return Ok(());
-    }
-    // A file can have become unavailable after the summary.
-    check_complete(&headers)
+    let line = if shared.json {
+        json!({ "file": target, "files": files, "size_bytes": size_bytes, "left_out": left_out })
+            .to_string()
+    } else {
+        format!("Downloaded {} to {name}.", table::count(files, "file"))
+    };
+    output::report(Some(target), line);
+    missing.check("download", "file")
 }
 
-/// Fails if the response headers of a ZIP file say that it lacks originals.
-pub(crate) fn check_complete(headers: &HeaderMap) -> Result<(), Error> {
-    let Some(count) = headers.get(MISSING_FILES_HEADER) else {
-        return Ok(());
-    };
-    let count = count.to_str().ok().and_then(|count| count.parse().ok());
-    let files = table::count(count.unwrap_or(1), "file");
-    let message = format!("the ZIP file is incomplete: {files} could not be read");
-    Err(Error::new(Kind::Failed, message)
-        .hint("see `MISSING FILES.txt` in it for the reasons")
-        .hint("if they are in a cold archive, a manager can restore them with `reelmesh originals restore`"))
+fn encoded(text: &str) -> String {
+    utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
 }
 
 /// Returns the project in `filter`, and refuses all other filters.
@@ -317,25 +389,4 @@ fn has_extension_of(path: &Path, filename: &str) -> bool {
     extensions.is_some_and(|(one, other)| {
         one.eq_ignore_ascii_case(other) && !one.eq_ignore_ascii_case("zip")
     })
-}
-
-/// The API path of a video's original, or of its newest finished proxy that is not a master.
-async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String, Error> {
-    if !is_proxy {
-        return Ok(format!("/videos/{}/original", video.id));
-    }
-    let proxies: Proxies = client
-        .fetch(&format!("/videos/{}/proxies", video.id), &[])
-        .await?;
-    let ready = proxies
-        .items
-        .iter()
-        .filter(|proxy| proxy.status == ProxyStatus::Ready && !proxy.codec.is_master());
-    let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
-        Error::new(
-            Kind::NotFound,
-            format!("{} has no finished proxy", video.filename),
-        )
-    })?;
-    Ok(format!("/proxies/{}/download", newest.id))
 }

@@ -3,11 +3,14 @@
 //! `xtask` enforces this. A file that the user named is written as a [`Part`], and files that
 //! Reelmesh names go through a [`Folder`]. Both write atomically, and replace a file only with
 //! `--force`. Dropping either removes its temporary files and its new, empty folders. Commands run
-//! under [`interruptible`] so that this also happens on Ctrl-C.
+//! under [`interruptible`] so that this also happens on Ctrl-C. A download continues the temporary
+//! file that a killed command has left.
 
-mod folder;
+pub(crate) mod checksums;
+mod destination;
+mod digest;
+pub(crate) mod folder;
 mod interrupt;
-pub(crate) mod mirror;
 mod part;
 mod platform;
 #[cfg(test)]
@@ -18,6 +21,8 @@ use std::io;
 use std::path::{Path, is_separator};
 
 use super::{Error, Kind};
+pub(super) use destination::Destination;
+use digest::{Digest, Expected};
 pub(super) use folder::{Folder, plain_name};
 pub use interrupt::{Interrupt, interruptible};
 pub use part::Part;
@@ -76,6 +81,11 @@ pub(super) fn report(file: Option<&Path>, text: impl std::fmt::Display) {
 fn cannot_write(path: &Path) -> impl Fn(io::Error) -> Error + use<> {
     let path = path.display().to_string();
     move |error| Error::new(Kind::Failed, format!("cannot write {path}: {error}"))
+}
+
+fn cannot_read(path: &Path) -> impl Fn(io::Error) -> Error + use<> {
+    let path = path.display().to_string();
+    move |error| Error::new(Kind::Failed, format!("cannot read {path}: {error}"))
 }
 
 /// Prints a command's result: `value` as JSON, or else `text`.

@@ -1,21 +1,29 @@
 //! A file that is written under a temporary name, and renamed once it is complete.
 
 use std::cell::RefCell;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write as _};
+use std::collections::BTreeSet;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use bytes::Bytes;
 use durable::sync_file;
 use tempfile::TempPath;
+use tokio::sync::mpsc;
+use tokio::task::spawn_blocking;
 
 use super::super::{Error, Kind};
+use super::digest::{Digest, Hashers, read_blocks};
 use super::{cannot_write, is_folder, is_stdout, platform};
 use crate::progress::print_notice;
 use crate::table;
 
 /// Pairs of extensions that name the same format.
 const SYNONYMS: [(&str, &str); 3] = [("m4v", "mp4"), ("jpeg", "jpg"), ("tiff", "tif")];
+
+/// Chunks that can wait for the disk: enough to keep it busy, and only a few megabytes.
+const QUEUED_CHUNKS: usize = 8;
 
 /// An incomplete output file. Dropping it leaves the disk as it was.
 #[derive(Debug)]
@@ -31,8 +39,9 @@ pub struct Part {
     is_named: bool,
     /// The node's name for the content, if it was downloaded.
     source_name: Option<String>,
-    size_bytes: u64,
-    hasher: Box<blake3::Hasher>,
+    /// Whether [`Self::resume`] can exchange the temporary file.
+    can_resume: bool,
+    hashers: Hashers,
     /// Declared after `temporary`, so that the folders are empty when it is dropped.
     folders: Rc<NewFolders>,
 }
@@ -58,7 +67,9 @@ impl Part {
 
     /// Starts writing a file that only this user can read. The commit replaces an existing file.
     pub fn private(path: &Path) -> Result<Self, Error> {
-        Self::explicit(path, Some(0o600))
+        let mut part = Self::explicit(path, Some(0o600))?;
+        part.can_resume = false;
+        Ok(part)
     }
 
     /// Like [`Self::private`], but the commit fails if the file exists.
@@ -97,7 +108,64 @@ impl Part {
             .tempfile_in(parent(path))
             .map_err(cannot_write(path))?
             .into_parts();
-        Ok(Self::new(path, file, Some(temporary), folders))
+
+        let mut part = Self::new(path, file, Some(temporary), folders);
+        part.can_resume = true;
+        Ok(part)
+    }
+
+    /// Opens the temporary file of the content `identity`, with the bytes that an earlier run has
+    /// left. It is beside `path`, or else in `partials`, where it stays even if it is dropped.
+    pub(super) async fn resumed(
+        path: &Path,
+        identity: &str,
+        partials: Option<&Path>,
+        folders: Rc<NewFolders>,
+    ) -> io::Result<Self> {
+        folders.create(parent(path))?;
+        let name = blake3::hash(identity.as_bytes()).to_hex();
+        let temporary = match partials {
+            Some(folder) => folder.join(name.as_str()),
+            None => parent(path).join(format!(".reelmesh-{}.part", &name[..32])),
+        };
+
+        // Another user of a shared folder could have put a link there.
+        let is_file = fs::symlink_metadata(&temporary).is_ok_and(|found| found.is_file());
+        let mut options = File::options();
+        options.read(true).write(true).create_new(!is_file);
+        let mut file = options.open(&temporary)?;
+        // Other errors mean that the file system has no locks.
+        if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+            return Err(io::Error::other("another command is downloading this file"));
+        }
+
+        let mut hashers = Hashers::new();
+        read_blocks(&mut file, |block| hashers.update(block)).await?;
+        let mut temporary = TempPath::try_from_path(temporary)?;
+        temporary.disable_cleanup(partials.is_some());
+
+        let mut part = Self::new(path, file, Some(temporary), folders);
+        part.hashers = hashers;
+        Ok(part)
+    }
+
+    /// Continues the download of the content with this hash, if a killed command has begun it.
+    pub(crate) async fn resume(&mut self, blake3: &str) -> Result<(), Error> {
+        let Some(file) = self.file.as_ref().filter(|_| self.can_resume) else {
+            return Ok(());
+        };
+        let failed = cannot_write(&self.path);
+        let mode = platform::mode(&file.metadata().map_err(&failed)?);
+
+        let name = self.path.file_name().unwrap_or_default().display();
+        let (identity, folders) = (format!("{name} {blake3}"), Rc::clone(&self.folders));
+        let earlier = Self::resumed(&self.path, &identity, None, folders).await;
+        let earlier = earlier.map_err(failed)?;
+
+        (self.file, self.temporary) = (earlier.file, earlier.temporary);
+        self.hashers = earlier.hashers;
+        platform::set_mode(self.open_file(), mode);
+        Ok(())
     }
 
     fn new(path: &Path, file: File, temporary: Option<TempPath>, folders: Rc<NewFolders>) -> Self {
@@ -108,29 +176,72 @@ impl Part {
             can_replace: false,
             is_named: false,
             source_name: None,
-            size_bytes: 0,
-            hasher: Box::default(),
+            can_resume: false,
+            hashers: Hashers::new(),
             folders,
         }
     }
 
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        let file = self.file.as_mut().expect("a closed part is not written");
-        file.write_all(bytes).map_err(cannot_write(&self.path))?;
-        self.size_bytes += bytes.len() as u64;
-        self.hasher.update(bytes);
+        self.write_all(bytes).map_err(cannot_write(&self.path))
+    }
+
+    pub(super) fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.open_file().write_all(bytes)?;
+        self.hashers.update(bytes);
         Ok(())
+    }
+
+    /// Writes and hashes chunks on another thread, while `next` receives the following ones.
+    pub(crate) async fn append(
+        &mut self,
+        mut next: impl AsyncFnMut() -> Option<Bytes>,
+    ) -> io::Result<()> {
+        let (mut file, mut hashers) = (self.open_file().try_clone()?, self.hashers.clone());
+        let (chunks, mut queue) = mpsc::channel::<Bytes>(QUEUED_CHUNKS);
+        let thread = spawn_blocking(move || -> io::Result<Hashers> {
+            while let Some(chunk) = queue.blocking_recv() {
+                file.write_all(&chunk)?;
+                hashers.update(&chunk);
+            }
+            Ok(hashers)
+        });
+
+        while let Some(chunk) = next().await {
+            // The thread returns the error of a failed write.
+            if chunks.send(chunk).await.is_err() {
+                break;
+            }
+        }
+        drop(chunks);
+        self.hashers = thread.await??;
+        Ok(())
+    }
+
+    /// Discards the content. A pipe or device can't do that.
+    pub(crate) fn restart(&mut self) -> io::Result<()> {
+        self.hashers = Hashers::new();
+        self.open_file().set_len(0)?;
+        self.open_file().rewind()
     }
 
     /// Syncs and closes the file, so that thousands of uncommitted parts do not exhaust file
     /// descriptors.
-    pub(crate) fn close(&mut self) -> Result<(), Error> {
+    pub(crate) fn close(&mut self) -> io::Result<()> {
         match self.file.take() {
-            Some(file) if self.temporary.is_some() => {
-                sync_file(&file).map_err(cannot_write(&self.path))
-            }
+            Some(file) if self.temporary.is_some() => sync_file(&file),
             _ => Ok(()),
         }
+    }
+
+    /// Like [`Self::close`], and lets other downloads continue meanwhile.
+    pub(super) async fn sync_in_background(&mut self) -> io::Result<()> {
+        let file = self.file.take().expect("the part is open");
+        spawn_blocking(move || sync_file(&file)).await?
+    }
+
+    fn open_file(&self) -> &File {
+        self.file.as_ref().expect("a closed part is not written")
     }
 
     /// Where the content can be read before the commit; `None` for a pipe or device.
@@ -139,21 +250,11 @@ impl Part {
     }
 
     pub const fn size_bytes(&self) -> u64 {
-        self.size_bytes
+        self.hashers.size_bytes
     }
 
-    pub(super) fn blake3(&self) -> String {
-        self.hasher.finalize().to_hex().to_string()
-    }
-
-    /// Fails unless the content has this BLAKE3 hash.
-    pub(crate) fn verify(&self, blake3: &str) -> Result<(), Error> {
-        if self.blake3() == blake3 {
-            return Ok(());
-        }
-        let path = self.path.display();
-        let message = format!("checksum mismatch after downloading {path}");
-        Err(Error::new(Kind::Failed, message).hint("run the command again"))
+    pub(crate) fn digest(&self) -> Digest {
+        self.hashers.digest()
     }
 
     pub(crate) fn set_source_name(&mut self, name: Option<String>) {
@@ -163,7 +264,9 @@ impl Part {
     /// Renames the file to its final name. Warns if the user chose a misleading extension.
     pub fn commit(self) -> Result<(), Error> {
         let (can_replace, warning) = (self.can_replace, self.extension_warning());
-        self.rename(can_replace)?;
+        let (failed, folders) = (cannot_write(&self.path), Rc::clone(&self.folders));
+        self.rename(can_replace).map_err(failed)?;
+        folders.sync();
 
         if let Some(warning) = warning {
             print_notice(&table::printable(&warning));
@@ -189,7 +292,8 @@ impl Part {
         ))
     }
 
-    pub(super) fn rename(mut self, can_replace: bool) -> Result<(), Error> {
+    /// The new name is durable only after [`NewFolders::sync`].
+    pub(super) fn rename(mut self, can_replace: bool) -> io::Result<()> {
         self.close()?;
         let Some(temporary) = self.temporary.take() else {
             return Ok(());
@@ -202,10 +306,8 @@ impl Part {
                 Err(failed) => reserve_and_rename(failed.path, &self.path),
             }
         };
-        renamed.map_err(cannot_write(&self.path))?;
-        sync_folder(parent(&self.path));
-        self.folders.sync();
-        Ok(())
+        self.folders.add_unsynced(&self.path);
+        renamed
     }
 }
 
@@ -224,18 +326,19 @@ pub(super) fn reserve_and_rename(temporary: TempPath, path: &Path) -> io::Result
 pub(super) struct NewFolders {
     /// Parents first.
     paths: RefCell<Vec<PathBuf>>,
-    unsynced: RefCell<Vec<PathBuf>>,
+    /// The folders with new entries, each of which is synced once for many files.
+    unsynced: RefCell<BTreeSet<PathBuf>>,
 }
 
 impl NewFolders {
-    fn create(&self, folder: &Path) -> io::Result<()> {
+    pub(super) fn create(&self, folder: &Path) -> io::Result<()> {
         let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.is_dir();
         let missing: Vec<&Path> = folder.ancestors().take_while(is_missing).collect();
         for path in missing.into_iter().rev() {
             match fs::create_dir(path) {
                 Ok(()) => {
                     self.paths.borrow_mut().push(path.to_owned());
-                    self.unsynced.borrow_mut().push(path.to_owned());
+                    self.add_unsynced(path);
                 }
                 Err(_) if path.is_dir() => {}
                 Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -247,10 +350,15 @@ impl NewFolders {
         Ok(())
     }
 
-    fn sync(&self) {
+    /// Best effort: folders cannot be synced on Windows, on network shares, or if they are write-only.
+    pub(super) fn sync(&self) {
         for path in self.unsynced.take() {
-            sync_folder(parent(&path));
+            drop(durable::sync(&path));
         }
+    }
+
+    fn add_unsynced(&self, entry: &Path) {
+        self.unsynced.borrow_mut().insert(parent(entry).to_owned());
     }
 }
 
@@ -265,9 +373,4 @@ impl Drop for NewFolders {
 fn parent(path: &Path) -> &Path {
     let parent = path.parent().filter(|path| !path.as_os_str().is_empty());
     parent.unwrap_or_else(|| Path::new("."))
-}
-
-/// Best effort: folders cannot be synced on Windows, on network shares, or if they are write-only.
-pub(super) fn sync_folder(path: &Path) {
-    drop(durable::sync(path));
 }

@@ -106,7 +106,7 @@ fn names_that_windows_would_reinterpret_are_detected() {
 #[tokio::test]
 async fn a_file_that_appears_after_the_check_is_kept() {
     let dir = tempfile::tempdir().unwrap();
-    let mut folder = Folder::new(dir.path(), true);
+    let folder = Folder::new(dir.path(), false);
     let mut parts = vec![folder.stage("a").unwrap(), folder.stage("b").unwrap()];
     folder.prepare(&mut parts).await.unwrap();
     fs::write(dir.path().join("b"), "theirs").unwrap();

@@ -1,22 +1,17 @@
 //! `reelmesh cards`: lists, shows and downloads cards, which are folders uploaded as a whole.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
 use api_types::library::folder::Folders;
 use api_types::library::trash::TrashedVideo;
-use api_types::library::video::MISSING_FILES_HEADER;
 use api_types::upload::card::{Card, CardContents, CardFile, Recording};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use protocol::id::CardId;
 use protocol::name::is_in_folder;
 
 use super::card_download;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
-use crate::missing::{self, Missing};
-use crate::output::{self, Part};
-use crate::progress::{Bars, Progress};
+use crate::output;
 use crate::render::estimate::card_line;
 use crate::storage::originals::archive_facts;
 use crate::{Error, Kind, Shared, examples, table};
@@ -49,7 +44,7 @@ enum Action {
     /// Files that are already in the folder are skipped. If one of them has different content,
     /// nothing is written unless you add --force.
     #[command(after_help = examples!("cards download A001 -o /mnt/raid/A001", "cards download A001 -o A001.zip"))]
-    Download(DownloadArgs),
+    Download(card_download::Args),
     /// Remove a card, but keep its videos in the library.
     ///
     /// Files stored only as part of this card, such as camera raw files and sidecars, are moved to
@@ -59,23 +54,6 @@ enum Action {
         /// Name or ID of the card.
         card: String,
     },
-}
-
-#[derive(Debug, clap::Args)]
-struct DownloadArgs {
-    /// Name or ID of the card.
-    card: String,
-    /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
-    #[arg(short, long, value_name = "PATH")]
-    output: PathBuf,
-    /// Only the files in this folder of the card and in its subfolders.
-    #[arg(long, value_name = "PATH")]
-    folder: Option<String>,
-    /// Replace existing files that have different content.
-    #[arg(long)]
-    force: bool,
-    #[command(flatten)]
-    partial: missing::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -94,7 +72,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             show(shared, &card);
             Ok(())
         }
-        Action::Download(args) => Box::pin(download(shared, &client, &args)).await,
+        Action::Download(args) => {
+            let card = contents(&client, &args.card, args.folder.as_deref()).await?;
+            Box::pin(card_download::run(shared, &client, &card.card, &args)).await
+        }
         Action::Rm { card } => {
             remove(shared, &client, &contents(&client, &card, None).await?).await
         }
@@ -113,28 +94,6 @@ async fn contents(
         keep_folder(&mut card, folder)?;
     }
     Ok(card)
-}
-
-async fn download(shared: &Shared, client: &Client, args: &DownloadArgs) -> Result<(), Error> {
-    let card = contents(client, &args.card, args.folder.as_deref()).await?;
-    let mut missing = Missing::new(&Bars::new(shared), args.partial);
-    for file in &card.missing {
-        missing.add(file.path.as_ref().unwrap_or(&card.card.name), &file.reason);
-    }
-
-    if is_archive(&args.output) {
-        archive(shared, client, &card, args, &mut missing).await?;
-        return missing.check("download", "file");
-    }
-    card_download::fetch(
-        shared,
-        client,
-        &card,
-        &args.output,
-        args.force,
-        &mut missing,
-    )
-    .await
 }
 
 /// Removes the files outside `folder`. The totals and the safety still describe the whole card.
@@ -204,7 +163,7 @@ async fn remove(shared: &Shared, client: &Client, card: &CardContents) -> Result
     Ok(())
 }
 
-pub(super) fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
+pub(crate) fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
     let recordings = card.recordings.iter();
     let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
     files.chain(&card.others)
@@ -338,65 +297,4 @@ pub(super) fn erase_advice(card: &Card) -> String {
         "is not safe to erase"
     };
     format!("{} {state}. {}", card.name, card.safety_detail)
-}
-
-/// Whether `path` names a ZIP archive. An existing folder never does, whatever its name.
-fn is_archive(path: &Path) -> bool {
-    let ending = path.extension();
-    ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !output::is_folder(path)
-}
-
-async fn archive(
-    shared: &Shared,
-    client: &Client,
-    contents: &CardContents,
-    args: &DownloadArgs,
-    missing: &mut Missing,
-) -> Result<(), Error> {
-    let (card, file) = (&contents.card, args.output.as_path());
-    let mut from = format!("/cards/{}/archive", card.id);
-    let (mut count, mut size_bytes) = (card.videos + card.other_files, card.size_bytes);
-    if let Some(folder) = &args.folder {
-        from.push_str("?folder=");
-        from.extend(utf8_percent_encode(folder, NON_ALPHANUMERIC));
-        count = files(contents).count() as u64;
-        size_bytes = files(contents).map(|file| file.size_bytes).sum();
-        size_bytes += contents
-            .shots
-            .iter()
-            .map(|shot| shot.size_bytes)
-            .sum::<u64>();
-    }
-    let bars = Bars::new(shared);
-    let progress = Progress::new(&bars, file, &card.name, size_bytes);
-    let mut part = Part::named(file, args.force)?;
-    let headers = client
-        .download_observed(&from, &mut part, &mut |bytes| {
-            progress.advance(bytes.len() as u64);
-        })
-        .await?;
-    progress.clear();
-    part.commit()?;
-
-    let shots = match contents.shots.len() as u64 {
-        0 => String::new(),
-        shots => format!(" and {}", table::count(shots, "image sequence")),
-    };
-    let listed = headers.get(MISSING_FILES_HEADER);
-    let listed = listed.and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-    let unreadable = listed.unwrap_or(0).saturating_sub(missing.count());
-    let reason = "they can't be read; see MISSING FILES.txt in the ZIP file";
-    missing.add_several(unreadable, "file", reason);
-    output::print(
-        shared,
-        &serde_json::json!({ "card": card.id, "file": file, "files": count, "missing_files": listed.unwrap_or(0) }),
-        || {
-            format!(
-                "Downloaded {}{shots} to {}.",
-                table::count(count, "file"),
-                file.display()
-            )
-        },
-    );
-    Ok(())
 }

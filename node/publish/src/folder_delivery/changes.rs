@@ -87,7 +87,7 @@ impl ChangeTracker {
         }
         catalog.read(|all| {
             let files = generations.into_iter();
-            videos.extend(files.filter_map(|id| Some(all.proxy_of_generation(id)?.video)));
+            videos.extend(files.filter_map(|id| Some(all.spec_of(id)?.video)));
             videos.extend(
                 proxies
                     .into_iter()

@@ -52,6 +52,7 @@ pub struct DesiredFile {
     /// Creation time. If two files have the same name, the older one gets it.
     pub since: Timestamp,
     pub original: OriginalState,
+    pub is_outdated: bool,
 }
 
 /// The state of the original that a delivered file was made from.
@@ -155,6 +156,7 @@ impl DesiredFiles {
             stem: names::stem(&card.name),
             since: card.created_at,
             original: OriginalState::Uploaded,
+            is_outdated: false,
         });
         let Some(file) = file else {
             return self.lists.remove(&id).is_some();
@@ -224,18 +226,24 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
         let unpublished = unpublished.filter(|(_, node)| rules.nearby.contains(node));
         let generation = proxy.rendered.or_else(|| Some(unpublished?.0.id));
         let generation = generation.filter(|_| is_needed)?;
-        let proxy = proxy.id;
-        Some(Source::Proxy { proxy, generation })
+        Some((proxy.id, generation))
     });
     // Proxies are sorted oldest first.
     let newest = proxies.last();
     let newest = newest.filter(|_| rules.files.contains(&FileKind::Proxies));
     for on in locations {
         let (folder, name) = original_path(video, on.as_ref().map(|on| &*on.path));
-        if let Some(source) = newest {
+        if let Some((proxy, generation)) = newest {
             let plain = video.sequence().map(|_| video.plain_filename());
             let name = plain.as_deref().unwrap_or(name);
-            let file = proxy_file(video, folder, name, source);
+            let file = DesiredFile {
+                source: Source::Proxy { proxy, generation },
+                folder: path(folder, PROXIES),
+                stem: names::stem_of_file(name),
+                since: video.created_at,
+                original: OriginalState::of(video),
+                is_outdated: catalog.is_outdated(generation),
+            };
             let on = on.clone();
             files.push((
                 Subject::Proxy {
@@ -259,6 +267,7 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
                 since: subclip.created_at,
                 // NLEs do not link subclip files by the name of the original.
                 original: OriginalState::Uploaded,
+                is_outdated: catalog.is_outdated(generation),
             };
             let (video, subclip, on) = (video.id, subclip.id, on.clone());
             files.push((Subject::Subclip { video, subclip, on }, file));
@@ -281,16 +290,6 @@ fn original_path<'a>(video: &'a Video, on_card: Option<&'a str>) -> (&'a str, &'
     on_card.or(in_place).map_or(("", &*video.filename), |path| {
         path.rsplit_once('/').unwrap_or(("", path))
     })
-}
-
-fn proxy_file(video: &Video, folder: &str, name: &str, source: Source) -> DesiredFile {
-    DesiredFile {
-        source,
-        folder: path(folder, PROXIES),
-        stem: names::stem_of_file(name),
-        since: video.created_at,
-        original: OriginalState::of(video),
-    }
 }
 
 fn path(folder: &str, last: &str) -> String {

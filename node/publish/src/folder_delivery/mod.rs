@@ -146,6 +146,8 @@ pub struct Service {
     is_outdated: bool,
     /// Whether the newest plan writes files whose old copies have to be removed afterwards.
     is_moving: bool,
+    /// The paths of the outdated files that the last plan left out.
+    withheld: BTreeSet<String>,
     /// Whether the node was disconnected during the last step.
     is_offline: bool,
     /// The checksum that is being computed for a card.
@@ -197,6 +199,7 @@ impl Service {
             planned_at: None,
             is_outdated: true,
             is_moving: false,
+            withheld: BTreeSet::new(),
             is_offline: false,
             hashing: None,
             troubles,
@@ -428,11 +431,20 @@ impl Service {
         self.desired = desired;
         let Plan {
             mut writes,
+            withheld,
             mut moved,
             unwanted,
             is_moving,
         } = plan;
         self.is_moving = is_moving;
+        let withheld: BTreeSet<String> = withheld.into_iter().map(|it| it.path_stem).collect();
+        for path in withheld.difference(&self.withheld) {
+            info!(
+                path,
+                "an outdated file is not delivered until it is rendered again"
+            );
+        }
+        self.withheld = withheld;
         if !self.is_offline {
             match self.restricted_files(folder, &unwanted).await {
                 Ok(paths) => moved.extend(paths),
@@ -494,6 +506,12 @@ impl Service {
         let file = state.journals.delivered().file(path);
         file.zip(self.rules.as_ref())
             .is_some_and(|(file, rules)| self.catalog.read(|all| rules.restricts(all, file)))
+    }
+
+    fn has_copy(&self, source: Source) -> bool {
+        let state = self.state.lock();
+        let mut files = state.journals.delivered().files();
+        files.any(|(_, file)| file.source == source)
     }
 
     fn vanished_videos(&self) -> BTreeSet<VideoId> {
@@ -592,6 +610,11 @@ impl Service {
         let Some(generation) = generation.filter(|_| !is_excluded) else {
             return Ok(true);
         };
+        // The file may also have become outdated.
+        if self.catalog.read(|all| all.is_outdated(generation.id)) && !self.has_copy(write.source) {
+            self.news.forget();
+            return Ok(true);
+        }
         let made = RenderedFile::find(&self.edge, &generation, unit).await?;
         let path = format!("{}.{}", write.path_stem, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);

@@ -6,7 +6,6 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::id::BlobHash;
 use protocol::name::FILE_NAME_BYTES_MAX;
 
 /// Longest extension of a delivered file, with its dot.
@@ -48,14 +47,6 @@ pub(super) fn subfolder(above: &str, name: &str, exists: &dyn Fn(&str) -> bool) 
     }
 }
 
-/// Returns an alternative for a name that is taken. It is always the same for the same `id`.
-pub(super) fn distinct(name: &str, id: &str) -> String {
-    let hash = BlobHash::of(id.as_bytes()).short();
-    let ending = format!("-{}", &hash[..8]);
-    let room = FILE_NAME_BYTES_MAX - ENDING_MAX - ending.len();
-    format!("{}{ending}", cut(name, room))
-}
-
 fn cut(name: &str, max: usize) -> &str {
     &name[..name.floor_char_boundary(max)]
 }
@@ -94,6 +85,7 @@ fn is_device(name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use media::archive::paths::distinct;
     use proptest::prelude::*;
 
     use super::*;

@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
+use media::archive::paths::distinct;
 use node_base::config::NameConflicts;
 use node_base::delivery_journal::record::{Delivered, File, Source, Subject};
 use protocol::id::{CardId, VideoId};
@@ -31,6 +32,8 @@ pub struct Write {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
     pub writes: Vec<Write>,
+    /// The outdated files that were never delivered. They wait for their replacements.
+    pub withheld: Vec<Write>,
     /// Old copies of files that have been delivered at a new path.
     pub moved: Vec<String>,
     /// Files that no longer belong in the folder. They are removed if their source was deleted or
@@ -54,6 +57,8 @@ pub fn plan(
             .or_default()
             .push((path, file));
     }
+    // An outdated file that the folder already has can still be moved.
+    let sources: BTreeSet<Source> = delivered.files().map(|(_, file)| file.source).collect();
     let mut plan = Plan::default();
     // Collect the paths of the files that are up to date, and the files that still have to be
     // written.
@@ -78,7 +83,11 @@ pub fn plan(
                 source: entry.source,
                 path_stem: target_stem,
             };
-            writes.push((entry.since, write));
+            if entry.is_outdated && !sources.contains(&entry.source) {
+                plan.withheld.push(write);
+            } else {
+                writes.push((entry.since, write));
+            }
         }
     }
     let targets: BTreeSet<&str> = writes.iter().map(|(_, write)| &*write.path_stem).collect();
@@ -170,7 +179,7 @@ fn assign_stems<'a>(
             OriginalState::Replaced => (true, false),
         };
 
-        let suffixed = format!("{base}{}", names::distinct(&file.stem, &id(&subject)));
+        let suffixed = format!("{base}{}", distinct(&file.stem, &id(&subject)));
         let in_folder = format!("{suffixed}/{}", file.stem);
         // An obsolete proxy must lose its name, because NLEs search subfolders too.
         let prefers_folder = conflicts == NameConflicts::Folder
@@ -199,9 +208,10 @@ pub fn expected_proxy(catalog: &Catalog, rules: &Rules, video: VideoId) -> Optio
     desired.update(catalog, rules, video);
     let is_in_place = catalog.video(video)?.in_place.is_some();
     let (delivered, conflicts) = (Delivered::default(), NameConflicts::default());
-    let writes = plan(&desired, &delivered, conflicts, &|_| is_in_place).writes;
-    writes
+    let plan = plan(&desired, &delivered, conflicts, &|_| is_in_place);
+    plan.writes
         .into_iter()
+        .chain(plan.withheld)
         .find(|write| matches!(write.subject, Subject::Proxy { .. }))
 }
 
@@ -221,7 +231,7 @@ fn card_folders(
     exists: &dyn Fn(&str) -> bool,
 ) -> BTreeMap<CardId, String> {
     let name_of = |card: &Card| names::subfolder("", &card.name, exists);
-    let other = |id: CardId, name: &str| names::distinct(name, &id.to_string());
+    let other = |id: CardId, name: &str| distinct(name, &id.to_string());
     let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
     // These folders are reserved for videos that are not on a card.
     let mut taken: BTreeSet<String> = ["proxy", "subclips"].map(str::to_owned).into();
@@ -329,6 +339,7 @@ mod tests {
                 stem: stem.to_owned(),
                 since: Timestamp::from_millis(i64::try_from(number).unwrap()),
                 original: OriginalState::Uploaded,
+                is_outdated: false,
             };
             let files = vec![(Subject::Proxy { video, on }, file)];
             self.desired.videos.insert(video, files);
@@ -516,7 +527,7 @@ mod tests {
         world.conflicts = NameConflicts::default();
         world.check(&[], &[]);
         world.add_file(3, None, "C1", 3);
-        let folder = names::distinct("C1", &VideoId::from_uuid(uuid(3)).to_string());
+        let folder = distinct("C1", &VideoId::from_uuid(uuid(3)).to_string());
         let path = format!("Proxy/{folder}/C1.mov");
         world.check(&[&path], &[]);
 
@@ -525,6 +536,33 @@ mod tests {
         world.check(&[], &["Proxy/C1.mov"]);
         world.add_file(3, None, "C1", 4);
         world.check(&[&path], &[]);
+    }
+
+    #[test]
+    fn an_outdated_file_is_kept_and_moved_but_never_newly_delivered() {
+        let mut world = World::new();
+        let outdate = |world: &mut World| {
+            for (_, file) in world.desired.videos.values_mut().flatten() {
+                file.is_outdated = true;
+            }
+        };
+        world.add_file(10, None, "a", 100);
+        world.check(&["Proxy/a.mov"], &[]);
+
+        world.add_file(10, None, "renamed", 100);
+        world.add_file(11, None, "b", 101);
+        outdate(&mut world);
+        world.check(&["Proxy/renamed.mov"], &[]);
+        world.check(&[], &["Proxy/a.mov"]);
+
+        // The first replacement is outdated too.
+        world.add_file(10, None, "renamed", 102);
+        outdate(&mut world);
+        world.check(&[], &[]);
+
+        world.add_file(10, None, "renamed", 103);
+        world.add_file(11, None, "b", 104);
+        world.check(&["Proxy/b.mov", "Proxy/renamed.mov"], &[]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 import { lazy, Suspense, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
-import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
+import { EXPORT_FORMATS, type DownloadList, type ExportFormat, type Video } from "../../api/types";
 import { useBulkProxies } from "../../editing/edit-proxies/useBulkProxies";
 import { PULL } from "../../editing/pulls/strings";
 import VideoPullDialog from "../../editing/pulls/VideoPullDialog";
@@ -17,15 +17,8 @@ import { useOriginalActions } from "../../storage/useOriginalActions";
 import type { IconName } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { TypeAhead } from "../../ui/dialogs/TypeAhead";
-import { downloadArchive, originalUrl } from "../api";
-import {
-  archiveName,
-  canDownloadFolder,
-  downloadEach,
-  downloadInto,
-  originalsOf,
-  pathsOf,
-} from "../downloads/downloads";
+import { downloadArchive, listOriginals, originalUrl } from "../api";
+import { archiveName, canDownloadFolder, downloadEach, downloadInto } from "../downloads/downloads";
 import { FIELDS } from "../fields/strings";
 import { FOLDERS } from "../folders/strings";
 import { managed } from "../move/moveVideos";
@@ -143,10 +136,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     });
   const downloadFiles = () =>
     downloadOriginals(async () => {
-      const names = pathsOf(originalFiles.map((video) => ({ ...video, cards: [] })));
-      await downloadEach(
-        originalFiles.map(({ id }, index) => ({ url: originalUrl(id), name: names[index] ?? id })),
-      );
+      await downloadEach(originalFiles.map(({ id }) => ({ url: originalUrl(id), name: "" })));
       return SELECTION.downloading(originalFiles.length);
     });
   const downloadMp4 = () =>
@@ -156,7 +146,14 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     });
   const downloadFolder = () =>
     downloadOriginals(async () => {
-      const written = await downloadInto(() => originalsOf(originals), setDownloaded);
+      let listed: DownloadList = { files: [], empty_folders: [], missing: [] };
+      const list = async () => (listed = await listOriginals(originals.map(({ id }) => id))).files;
+      // The list has each frame of an image sequence, and the label counts originals.
+      const show = (done: number) =>
+        setDownloaded(Math.floor((done * originalFiles.length) / listed.files.length));
+      const written = await downloadInto(list, show);
+      const lacking = listed.missing.map(({ name, reason }) => `${name}: ${reason}`);
+      if (lacking.length > 0) throw new Error(lacking.join(" "));
       return written === null ? null : SELECTION.downloaded(written);
     });
 

@@ -2,10 +2,8 @@
 
 import type { Video } from "../../api/types";
 import { attachedName } from "../../editing/timeline-export/api";
-import { fetchVideo, originalUrl } from "../api";
 import { SELECTION } from "../selection/strings";
 import { uniqueName } from "../actions/bulk";
-import { filesOf } from "../parts";
 
 /** Browsers drop downloads that begin at the same moment. */
 const PAUSE_MS = 500;
@@ -21,18 +19,6 @@ export const canDownloadFolder = () => "showDirectoryPicker" in window;
 export function archiveName(videos: readonly Pick<Video, "cards">[]): string {
   const [first, ...others] = new Set(videos.map(({ cards }) => cards?.[0]?.name));
   return first && others.length === 0 ? first : SELECTION.archive;
-}
-
-/** Pure: where each file goes. Files of a card keep their folders, and no name is used twice. */
-export function pathsOf(videos: readonly Pick<Video, "filename" | "cards">[]): string[] {
-  const taken: Record<string, true> = {};
-  return videos.map(({ filename, cards }) => {
-    const [place] = cards ?? [];
-    const wished = place ? `${place.name}/${place.path}` : filename;
-    const path = uniqueName(safePath(wished) || "video", taken);
-    taken[path] = true;
-    return path;
-  });
 }
 
 /** A name comes from outside: it must not lead out of the folder. */
@@ -61,22 +47,6 @@ export interface Download {
   size_bytes: number;
 }
 
-/** Includes the parts of spanned recordings. Each is fetched for its path, which can be in another folder of the card. */
-export async function originalsOf(videos: readonly Video[]): Promise<Download[]> {
-  const files: Video[] = [];
-  for (const video of videos) {
-    files.push(video);
-    for (const { id } of filesOf(video).slice(1)) files.push(await fetchVideo(id));
-  }
-  const paths = pathsOf(files);
-  return files.map(({ id, size_bytes, sequence }, index) => ({
-    url: originalUrl(id),
-    // A sequence is a ZIP archive, which the node names.
-    path: sequence ? null : (paths[index] ?? id),
-    size_bytes,
-  }));
-}
-
 /** Returns the number of files; `null` if no folder was chosen. Writes nothing if a different file has one of the names. */
 export async function downloadInto(
   /** A function is called after the folder dialog, which must open right after the click. */
@@ -91,7 +61,7 @@ export async function downloadInto(
   const missing: { url: string; place: string }[] = [];
   const conflicts: string[] = [];
   for (const { url, path, size_bytes } of files) {
-    const place = path ?? uniqueName(safePath((await nameAt(url)) ?? "") || "video", taken);
+    const place = uniqueName(safePath(path ?? (await nameAt(url)) ?? "") || "video", taken);
     taken[place] = true;
     const existing = await fileAt(folder, place);
     // The browser leaves an empty file if a download is interrupted.

@@ -7,9 +7,14 @@ mod read;
 mod write;
 
 pub use read::{BYTES_MAX, Error, parse, parse_list};
-pub use write::{NewChecksumFile, NewMhlEntry, chain, write, write_ignoring};
+pub use write::{Generation, NewChecksumFile, NewMhlEntry, chain, write};
 
 use super::Algorithm;
+
+/// The folder of a history's checksum files.
+pub const FOLDER: &str = "ascmhl";
+/// The file that lists the generations of a history.
+pub const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 
 /// How a checksum file writes the value of a hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

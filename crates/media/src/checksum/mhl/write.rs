@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use protocol::name::composed;
+use protocol::name::{composed, fitted};
 
 use super::{MhlEntry, STANDARD, name};
-use crate::checksum::Algorithm;
+use crate::checksum::{Algorithm, Hasher};
 use crate::interchange::xml::Xml;
 
 /// The contents of a new checksum file.
@@ -43,9 +43,38 @@ pub fn write(list: &NewChecksumFile<'_>) -> String {
     write_ignoring(list, &[])
 }
 
-/// Like [`write()`], with the gitignore `patterns` of files that a verification skips. They replace
-/// the default patterns of ASC MHL tools.
-pub fn write_ignoring(list: &NewChecksumFile<'_>, patterns: &[&str]) -> String {
+/// The next generation of a folder's history. Both files belong in its folder `ascmhl`.
+#[derive(Debug)]
+pub struct Generation {
+    pub name: String,
+    pub text: String,
+    /// The new `ascmhl_chain.xml`; `None` if the existing one can't be read.
+    pub chain: Option<String>,
+}
+
+impl Generation {
+    /// `ignored` has the gitignore patterns of files that a verification skips. They replace the
+    /// default patterns of ASC MHL tools.
+    pub fn new(
+        list: &NewChecksumFile<'_>,
+        ignored: &[&str],
+        number: u32,
+        title: &str,
+        known_chain: Option<&str>,
+    ) -> Self {
+        let time = list.hashed_at.split(['.', 'Z', '+']).next();
+        let time = time.unwrap_or_default().replace('T', "_").replace(':', "");
+        let name = fitted(&format!("{number:04}_{title}"), &format!("_{time}Z.mhl"));
+
+        let text = write_ignoring(list, ignored);
+        let mut c4 = Hasher::new(Algorithm::C4);
+        c4.update(text.as_bytes());
+        let chain = chain(known_chain, number, &name, &c4.text());
+        Self { name, text, chain }
+    }
+}
+
+fn write_ignoring(list: &NewChecksumFile<'_>, patterns: &[&str]) -> String {
     let mut xml = Xml::without_doctype();
     let root = [("version", "2.0"), ("xmlns", "urn:ASC:MHL:v2.0")];
     xml.element("hashlist", &root, |xml| {

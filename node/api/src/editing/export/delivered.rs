@@ -17,6 +17,7 @@ use tracing::debug;
 use super::Fallback;
 use super::model::Exported;
 use super::paths::Link;
+use super::zip_paths::file_name;
 use crate::state::Api;
 
 /// A proxy in a delivery folder.
@@ -77,10 +78,11 @@ impl Delivered {
         Link {
             video,
             blob: None,
-            name: self.path.rsplit('/').next().unwrap_or_default().to_owned(),
+            name: file_name(&self.path).to_owned(),
             path: inside.unwrap_or(&self.path).to_owned(),
             card: card.map(str::to_owned),
             library_folder: None,
+            original_name: file_name(&self.path).to_owned(),
             local: folder.map(|folder| folder.join(&self.path)),
         }
     }

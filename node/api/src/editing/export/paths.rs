@@ -12,12 +12,14 @@ use std::path::PathBuf;
 
 use catalog::Catalog;
 use catalog::library::video::Video;
+use media::archive::paths;
 use media::interchange::{Format, Location};
+use node_base::listing::frames::{join, split};
 use protocol::id::{BlobHash, VideoId};
-use protocol::name::{folded, portable};
+use protocol::name::{folded, portable, portable_name};
 
 use super::model::Exported;
-use super::zip_paths::ZipPaths;
+use super::zip_paths::{ZipPaths, file_name};
 use crate::view;
 
 /// Maximum number of paths or names in a warning.
@@ -37,6 +39,8 @@ pub(crate) struct Link {
     /// Its folder in the library, if it has no other path. Its source folder would reveal the
     /// uploader's paths to viewers.
     pub(super) library_folder: Option<String>,
+    /// The name of the original, after which a folder of its own is named.
+    pub(super) original_name: String,
     /// Its path on this node, if the export uses that without a media folder.
     pub(super) local: Option<PathBuf>,
 }
@@ -57,8 +61,8 @@ impl Link {
         let path = stored.as_deref().map(|stored| {
             let (folder, file) = stored.rsplit_once('/').unwrap_or(("", stored));
             match (video.sequence(), is_proxy) {
-                (Some(_), _) => joined(folder, name),
-                (None, true) => joined(folder, &view::proxy_name(file)),
+                (Some(_), _) => join(folder, name),
+                (None, true) => join(folder, &view::proxy_name(file)),
                 (None, false) => stored.to_owned(),
             }
         });
@@ -72,8 +76,15 @@ impl Link {
             path: path.unwrap_or_else(|| name.to_owned()),
             card: card.map(|card| card.name.clone()),
             library_folder: library_folder.map(|id| catalog.folder_path(id)),
+            original_name: file_name(stored.as_deref().unwrap_or(&video.filename)).to_owned(),
             local: None,
         }
+    }
+
+    /// Keeps the folders, and replaces the file name.
+    pub(crate) fn named(mut self, name: &str) -> Self {
+        self.path = join(split(&self.path).0, name);
+        self
     }
 
     /// Its location if no other file has the same one.
@@ -95,18 +106,19 @@ impl Link {
             .card
             .as_deref()
             .filter(|_| media_folder.contains("{card}"));
-        Some(joined(card.unwrap_or_default(), &self.path))
+        Some(join(card.unwrap_or_default(), &self.path))
     }
 
     /// Its path below its card or its folder in the library.
     pub(super) fn path_in_own_folder(&self) -> String {
         let folder = self.card.as_deref().or(self.library_folder.as_deref());
-        joined(folder.unwrap_or_default(), &self.path)
+        join(folder.unwrap_or_default(), &self.path)
     }
 
     /// A path that no other video has.
     fn path_below_id(&self) -> String {
-        joined(&self.video.to_string(), &self.path)
+        let folder = paths::distinct(&portable_name(&self.original_name), &self.video.to_string());
+        join(&folder, &self.path)
     }
 
     fn is_same_file(&self, other: &Self) -> bool {
@@ -299,13 +311,6 @@ pub(super) fn listed(names: &BTreeSet<&str>) -> Option<String> {
     }
 }
 
-fn joined(folder: &str, path: &str) -> String {
-    match folder {
-        "" => path.to_owned(),
-        _ => format!("{folder}/{path}"),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -318,6 +323,7 @@ mod tests {
             path: path.to_owned(),
             card: card.map(str::to_owned),
             library_folder: None,
+            original_name: "a.mxf".to_owned(),
             local: None,
         }
     }
@@ -377,7 +383,7 @@ mod tests {
 
         let by_id = |index: usize| {
             let (link, _) = &files[index];
-            (index, format!("{}/{}", link.video, link.path))
+            (index, link.path_below_id())
         };
         let by_folder = (1, "Day 2/a.mov".to_owned());
         assert_eq!(
@@ -389,7 +395,7 @@ mod tests {
     #[test]
     fn ids_separate_cards_with_the_same_name() {
         let [first, second] = [1, 2].map(|number| link(number, Some("Untitled"), "C1.MXF"));
-        let path = |link: &Link| format!("/m/{}/C1.MXF", link.video);
+        let path = |link: &Link| format!("/m/{}", link.path_below_id());
         check(
             &[&first, &second],
             "/m/{card}",

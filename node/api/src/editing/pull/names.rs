@@ -9,11 +9,9 @@
 use std::collections::BTreeSet;
 
 use api_types::editing::pull::LIST_NAME;
+use media::checksum::mhl;
 use protocol::name::{fitted, folded, portable};
 use protocol::preset::template::{Token, Values, expand, tokens};
-
-/// The folder of a pull's checksum files.
-pub(super) const CHECKSUM_FOLDER: &str = "ascmhl";
 
 /// Maximum length of a template in characters.
 const TEMPLATE_MAX_CHARS: usize = 200;
@@ -41,7 +39,7 @@ impl<'a> Names<'a> {
             return Err("each `{` needs a name and a `}`, as in `{event}`".to_owned());
         }
 
-        let taken = taken.into_iter().chain([LIST_NAME, CHECKSUM_FOLDER]);
+        let taken = taken.into_iter().chain([LIST_NAME, mhl::FOLDER]);
         Ok(Self {
             template,
             taken: taken.map(folded).collect(),
@@ -83,7 +81,7 @@ pub(super) fn with_extensions(path: &str) -> impl Iterator<Item = String> {
 /// Keeps a path out of hidden folders and the checksum folder, which clients use themselves.
 fn visible(path: &str) -> String {
     let part = |part: &str| {
-        if part.starts_with('.') || folded(part) == CHECKSUM_FOLDER {
+        if part.starts_with('.') || folded(part) == mhl::FOLDER {
             format!("_{part}")
         } else {
             part.to_owned()

@@ -1,23 +1,25 @@
 //! Finds out how far each file of a pull is, and what there is to download.
 
-use api_types::editing::pull::{NewPull, PullDownload, PullFileStatus};
+use api_types::editing::pull::{NewPull, PullFileStatus};
+use catalog::editing::file::Status;
 use catalog::editing::proxy_rule;
-use catalog::editing::pull::Status;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use protocol::id::{BlobHash, GenerationId, VideoId};
+use media::archive::paths::Paths;
+use protocol::id::{GenerationId, VideoId};
 use protocol::media::FrameRange;
-use protocol::name::{folded, numbered, portable_name};
+use protocol::name::portable_name;
 use protocol::preset::Preset;
-use protocol::sequence::FrameNumber;
 
-use super::download::{ByteStream, PulledMovie, Supply, verified};
 use super::events::Cause;
 use super::names::with_extensions;
 use super::originals::camera_files;
 use super::plan::{Content, File, Plan};
+use crate::editing::file::RenderedFile;
 use crate::error::Error;
+use crate::library::downloads::frames::{first_number, of_range};
+use crate::library::downloads::list::Download;
 use crate::library::original;
 use crate::library::sequence::frames::Frames;
 use crate::state::Api;
@@ -42,15 +44,6 @@ pub(super) struct Progress {
     pub(super) lost_metadata: Vec<String>,
     /// The published movie to replace, because it is missing from the origin or damaged.
     pub(super) lost: Option<GenerationId>,
-}
-
-/// One file to save, and where its bytes come from.
-#[derive(Debug, Clone)]
-pub(crate) struct Download {
-    pub(super) path: String,
-    pub(super) size_bytes: u64,
-    blake3: Option<BlobHash>,
-    pub(super) supply: Supply,
 }
 
 /// The state of each file of `plan`, in the same order.
@@ -167,31 +160,32 @@ impl Progress {
         self.path = format!("{}.{extension}", file.path);
         self.size_bytes = estimated_bytes(api, &file.video, self.frames, preset);
 
-        let status = |it| api.catalog.read(|all| all.status_of_pulled_file(it));
+        let status = |it| api.catalog.read(|all| all.status_of_file(it));
         self.status = match generation.map(|generation| (generation, status(generation))) {
-            None => PullFileStatus::Planned,
+            None | Some((_, Status::Virtual)) => PullFileStatus::Planned,
             Some((_, Status::Queued)) => PullFileStatus::Queued,
             Some((_, Status::Rendering)) => PullFileStatus::Rendering,
-            Some((_, Status::Failed(failure))) => {
-                self.fail(Cause::Failed, crate::view::error(&failure).message);
+            Some((generation, Status::Failed)) => {
+                let failure = api.catalog.read(|all| all.failure_of_file(generation.id));
+                let reason = failure.map(|failure| crate::view::error(&failure).message);
+                self.fail(Cause::Failed, reason.unwrap_or_default());
                 return Ok(());
             }
             Some((generation, Status::Ready)) => {
-                let Some(movie) = PulledMovie::of(api, generation).await? else {
-                    self.status = PullFileStatus::Planned;
-                    self.lost = Some(generation.id);
-                    return check_sources(api, file).await;
+                let movie = match RenderedFile::open(api, generation).await {
+                    Err(error) if error.code() == "object_not_found" => {
+                        self.status = PullFileStatus::Planned;
+                        self.lost = Some(generation.id);
+                        return check_sources(api, file).await;
+                    }
+                    opened => opened?,
                 };
                 movie.check_readable(api).await?;
                 self.path = format!("{}.{}", file.path, movie.extension());
-                self.frames = movie.frames;
-                self.lost_metadata.clone_from(&movie.lost_metadata);
-                self.downloads.push(Download {
-                    path: self.path.clone(),
-                    size_bytes: movie.size_bytes(),
-                    blake3: Some(movie.blake3()),
-                    supply: Supply::Movie(movie.into()),
-                });
+                self.frames = movie.manifest.frames.unwrap_or(self.frames);
+                self.lost_metadata.clone_from(&movie.manifest.lost_metadata);
+                let url = format!("/api/v1/pulls/files/{}", movie.id);
+                self.downloads = vec![Download::rendered(self.path.clone(), movie, url)];
                 return Ok(());
             }
         };
@@ -202,7 +196,7 @@ impl Progress {
 
     async fn find_frames(&mut self, api: &Api, file: &File) -> Result<(), Error> {
         (self.frames, self.downloads) =
-            frames_of(api, file.video.id, file.frames, &file.path).await?;
+            of_range(api, file.video.id, file.frames, &file.path).await?;
         Ok(())
     }
 
@@ -234,19 +228,11 @@ impl Progress {
             files.map(|it| (it.id, it.plain_filename())).collect()
         });
 
-        let mut taken = std::collections::BTreeSet::new();
+        let mut paths = Paths::default();
         for (id, name) in files {
             let found = original::find(api, id).await?;
-            let path = format!("{}/{}", file.path, portable_name(&name));
-            let mut paths = (1_u64..).map(|number| numbered(&path, number));
-            self.downloads.push(Download {
-                path: paths
-                    .find(|it| taken.insert(folded(it)))
-                    .unwrap_or_default(),
-                size_bytes: found.size_bytes,
-                blake3: found.content_hash(),
-                supply: Supply::Original(id),
-            });
+            let path = format!("{}/{}", file.path, paths.unique(&portable_name(&name)));
+            self.downloads.push(Download::original(path, id, &found));
         }
         Ok(())
     }
@@ -258,61 +244,6 @@ impl Progress {
         self.downloads.clear();
         self.size_bytes = 0;
     }
-}
-
-impl Download {
-    pub(super) fn body(&self) -> PullDownload {
-        PullDownload {
-            path: self.path.clone(),
-            url: self.supply.url(),
-            size_bytes: self.size_bytes,
-            blake3: self.blake3.map(|hash| hash.to_string()),
-        }
-    }
-
-    /// Streams the file, and fails before its end if it has another size or hash than announced.
-    pub(super) async fn open(&self, api: &Api) -> Result<ByteStream, Error> {
-        let bytes = self.supply.open(api).await?;
-        Ok(verified(bytes, self.size_bytes, self.blake3))
-    }
-}
-
-/// The files that `range` of an image sequence shows, in `folder`, and their range. It starts earlier
-/// if the first frame holds a previous one, as in a shot on twos.
-pub(crate) async fn frames_of(
-    api: &Api,
-    video: VideoId,
-    mut range: FrameRange,
-    folder: &str,
-) -> Result<(FrameRange, Vec<Download>), Error> {
-    let frames = Frames::readable(api, video).await?;
-    let first = first_number(api, video);
-    let start = first.saturating_add_unsigned(range.start);
-    if let Some(shown) = frames.list.up_to(start).last() {
-        range.start = range.start.saturating_sub(start.abs_diff(shown.number));
-    }
-
-    let numbers = (range.start..range.end).map(|index| first.saturating_add_unsigned(index));
-    let files = numbers.filter_map(|number| frames.list.get(number).filter(|it| it.has_file()));
-    let downloads = files.map(|frame| Download {
-        path: format!(
-            "{folder}/{}",
-            portable_name(&frames.list.pattern.filename(frame.number))
-        ),
-        size_bytes: frame.size_bytes,
-        blake3: frame.hash,
-        supply: Supply::Frame(video, frames.clone(), *frame),
-    });
-    Ok((range, downloads.collect()))
-}
-
-/// The number of the frame at index 0.
-fn first_number(api: &Api, video: VideoId) -> FrameNumber {
-    let first = api.catalog.read(|catalog| {
-        let probe = catalog.video(video)?.probe.as_deref()?;
-        Some(probe.sequence()?.first)
-    });
-    first.unwrap_or_default()
 }
 
 async fn check_sources(api: &Api, file: &File) -> Result<(), Error> {

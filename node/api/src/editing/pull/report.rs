@@ -23,7 +23,8 @@ use protocol::subclip::Clock;
 
 use super::events::{Cause, Cut, Event};
 use super::plan::{Content, File, Plan};
-use super::progress::{Download, Progress};
+use super::progress::Progress;
+use crate::library::downloads::list::Download;
 use crate::view;
 
 const LIST_HEAD: [&str; 15] = [

@@ -148,7 +148,7 @@ pub(crate) async fn send(
 /// The files of a sequence at one moment.
 #[derive(Debug, Clone)]
 pub(crate) struct Frames {
-    video: VideoId,
+    pub(crate) video: VideoId,
     pub(crate) list: Arc<FrameList>,
     reader: Reader,
 }

@@ -177,7 +177,8 @@ async fn different_videos_never_link_to_one_file() {
         let (text, warnings) = exported(&node, &[first, second], format).await;
         assert!(warnings.starts_with(WARNING), "{format}: {warnings}");
         for video in [first, second] {
-            assert_eq!(text.contains(&format!("{video}/reel1.mp4")), has_paths);
+            let folder = media::archive::paths::distinct("reel1.mp4", &video.to_string());
+            assert_eq!(text.contains(&format!("{folder}/reel1.mp4")), has_paths);
         }
 
         let (_, warnings) = exported(&node, &[first], format).await;

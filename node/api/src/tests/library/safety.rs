@@ -3,8 +3,9 @@
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use api_types::Page;
+use api_types::library::download::ArchiveSummary;
 use api_types::library::original::OriginalFile;
-use api_types::library::video::{ArchiveSummary, Video};
+use api_types::library::video::Video;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::ClusterCommand;

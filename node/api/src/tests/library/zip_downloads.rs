@@ -1,6 +1,6 @@
-//! Tests of ZIP archives: names, contents and errors.
+//! Tests of download lists and ZIP archives: names, contents and errors.
 
-use api_types::library::video::ArchiveSummary;
+use api_types::library::download::{ArchiveSummary, DownloadList};
 use api_types::upload::card::{Card, CardContents};
 
 use crate::tests::*;
@@ -165,6 +165,10 @@ async fn a_card_is_downloaded_with_its_empty_folders() {
     let zip = node.get(&format!("{path}/archive")).await;
     let names: Vec<String> = files(&zip.body).into_iter().map(|(name, _)| name).collect();
     assert_eq!(names, ["A001/INDEX", "A001/M4ROOT/SUB/"]);
+
+    let list: DownloadList = node.get(&format!("{path}/downloads")).await.json();
+    assert_eq!((&*list.files[0].path, list.files.len()), ("INDEX", 1));
+    assert_eq!(list.empty_folders, ["M4ROOT/SUB"]);
 }
 
 #[tokio::test]
@@ -177,10 +181,67 @@ async fn equal_names_get_separate_folders() {
     let path = "/api/v1/archive";
     let answer = node.call(Method::POST, path, &FORM, &form).await;
 
-    let expected = (format!("{video}/Reel é.mov"), ORIGINAL.to_vec());
+    let folder = media::archive::paths::distinct("Reel é.mov", &video.to_string());
+    let expected = (format!("{folder}/Reel é.mov"), ORIGINAL.to_vec());
     assert_eq!(files(&answer.body)[0], expected);
 
     let path = "/api/v1/archive?separate_names=false";
     let numbered = node.call(Method::POST, path, &FORM, &form).await;
     assert_eq!(files(&numbered.body)[0].0, "Reel é.mov");
+}
+
+#[tokio::test]
+async fn a_list_has_the_files_of_the_archive() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let (unfinished, _) = fixture::open(&node.catalog, 7, "later.mov", 100).await;
+    let form = format!("videos={video},{unfinished}");
+
+    let answer = node.call(Method::POST, "/api/v1/downloads", &FORM, &form);
+    let list: DownloadList = answer.await.json();
+    let (path, content) = files(&archive(&node, &form).await.body).remove(0);
+
+    let [file] = &list.files[..] else {
+        panic!("{list:?}");
+    };
+    assert_eq!((&file.path, file.size_bytes), (&path, content.len() as u64));
+    assert_eq!(file.blake3, Some(blake3::hash(&content).to_string()));
+    assert_eq!(node.get(&file.url).await.body, content);
+    assert_eq!(list.missing[0].name, "later.mov");
+}
+
+#[tokio::test]
+async fn a_preset_selects_its_own_files() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let proxies = format!("/api/v1/videos/{video}/proxies");
+    for preset in ["prores-proxy", "h264-intra", "review"] {
+        let body = format!(r#"{{"preset":"{preset}"}}"#);
+        node.json(Method::POST, &proxies, &body).await;
+        fixture::render(&node.catalog, video, &node.outbox()).await;
+        node.publish_until(|all| all.proxies_of_video(video).all(|it| it.rendered.is_some()))
+            .await;
+    }
+
+    for (files, preset, path) in [
+        ("media=proxies", "h264-intra", "Proxies/Reel é.mov"),
+        ("preset=prores-proxy", "prores-proxy", "Proxies/Reel é.mov"),
+        ("preset=review", "review", "review/Reel é.mp4"),
+    ] {
+        let form = format!("videos={video}&{files}");
+        let answer = node.call(Method::POST, "/api/v1/downloads", &FORM, &form);
+        let list: DownloadList = answer.await.json();
+
+        let proxy = node.catalog.read(|all| {
+            let mut proxies = all.proxies_of_video(video);
+            proxies.find(|it| it.preset.name == preset).unwrap().id
+        });
+        assert_eq!(list.files[0].path, path);
+        assert_eq!(
+            list.files[0].url,
+            format!("/api/v1/proxies/{proxy}/download")
+        );
+    }
+    let other = archive(&node, &format!("videos={video}&preset=dnxhr-lb")).await;
+    other.check_problem(409, "no_files");
 }

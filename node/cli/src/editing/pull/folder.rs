@@ -5,11 +5,13 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use api_types::editing::pull::{ExistingPullFile, PullDownload, PullFile, UNVERIFIED_PATTERNS};
+use api_types::editing::pull::{ExistingPullFile, PullFile, UNVERIFIED_PATTERNS};
+use api_types::library::download::Download;
+use media::checksum::mhl;
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
-use crate::output::mirror::{CHECKSUMS, Expected, Layout, Mirror, Presence};
+use crate::output::folder::{Conflicts, Folder, Layout, Presence};
 
 const STATE: &str = ".reelmesh-pull";
 
@@ -17,6 +19,7 @@ pub(super) const LAYOUT: Layout = Layout {
     state: STATE,
     title: "pull",
     ignored: UNVERIFIED_PATTERNS,
+    conflicts: Conflicts::Refuse,
 };
 
 /// A file of a pull. It is stored before its first download, so that a later run recognises even a
@@ -24,7 +27,7 @@ pub(super) const LAYOUT: Layout = Layout {
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     file: ExistingPullFile,
-    downloads: Vec<PullDownload>,
+    downloads: Vec<Download>,
 }
 
 impl Record {
@@ -42,32 +45,22 @@ impl Record {
         }
     }
 
-    /// The key of one of its downloads in the mirror.
-    pub(super) fn key(&self, download: &PullDownload) -> String {
+    /// The key of one of its downloads in the journal.
+    pub(super) fn key(&self, download: &Download) -> String {
         format!("file {} {}", self.file.fingerprint, download.path)
     }
 
-    /// `Different` if any download has changed, and otherwise `Absent` if any is missing.
-    async fn presence(&self, mirror: &mut Mirror) -> Presence {
-        let mut presence = Presence::Present;
+    /// Whether the folder has all its downloads; `None` if one has changed or can't be read.
+    async fn is_complete(&self, folder: &mut Folder) -> Option<bool> {
+        let mut is_complete = !self.downloads.is_empty();
         for download in &self.downloads {
-            let key = self.key(download);
-            let found = mirror.presence(&key, &download.path, expected(download));
-            match found.await {
-                Ok(Presence::Present) => {}
-                Ok(Presence::Absent) => presence = Presence::Absent,
-                // A file that can't be read is pulled again under another name.
-                Ok(Presence::Different) | Err(_) => return Presence::Different,
+            match folder.has(&self.key(download), download).await {
+                Ok(Presence::Same(_)) => {}
+                Ok(Presence::Absent | Presence::Unknown) => is_complete = false,
+                Ok(Presence::Different | Presence::Blocked) | Err(_) => return None,
             }
         }
-        presence
-    }
-}
-
-pub(super) fn expected(download: &PullDownload) -> Expected<'_> {
-    Expected {
-        size_bytes: download.size_bytes,
-        blake3: download.blake3.as_deref(),
+        Some(is_complete)
     }
 }
 
@@ -85,24 +78,24 @@ impl Contents {
     /// list, so that the node gives them the same names again.
     pub(super) async fn read(
         root: &Path,
-        mirror: Option<&mut Mirror>,
+        folder: Option<&mut Folder>,
         name_template: Option<&str>,
     ) -> io::Result<Self> {
         let (mut existing, mut changed_paths) = (Vec::new(), Vec::new());
-        let mut taken = BTreeSet::from([CHECKSUMS.to_owned()]);
+        let mut taken = BTreeSet::from([mhl::FOLDER.to_owned()]);
         let mut ours = BTreeSet::from([STATE.to_owned()]);
 
-        if let Some(mirror) = mirror {
-            let records = mirror.take_memos::<Record>().into_iter();
+        if let Some(folder) = folder {
+            let records = folder.take_memos::<Record>().into_iter();
             let latest: BTreeMap<String, Record> = records
                 .map(|record| (record.file.path.clone(), record))
                 .collect();
             for (path, record) in latest {
                 ours.insert(folded(&path));
-                match record.presence(mirror).await {
-                    Presence::Present => existing.push(record.file),
-                    Presence::Absent => {}
-                    Presence::Different => changed_paths.push(path),
+                match record.is_complete(folder).await {
+                    Some(true) => existing.push(record.file),
+                    Some(false) => {}
+                    None => changed_paths.push(path),
                 }
             }
         }
@@ -162,11 +155,11 @@ mod tests {
 
     /// Records a folder of two frames, and saves the first `saved` of them.
     async fn pull_frames(root: &Path, path: &str, saved: usize) {
-        let frame = |name: &str| PullDownload {
+        let frame = |name: &str| Download {
             path: format!("{path}/{name}"),
-            url: String::new(),
             size_bytes: 5,
             blake3: Some(blake3::hash(b"frame").to_hex().to_string()),
+            ..Download::default()
         };
         let record = Record {
             file: ExistingPullFile {
@@ -179,22 +172,19 @@ mod tests {
             },
             downloads: vec![frame("1.dpx"), frame("2.dpx")],
         };
-        let mut mirror = Mirror::open_as(root, LAYOUT).unwrap();
-        mirror.add_memo(&record).unwrap();
+        let mut folder = Folder::open(root, LAYOUT, false).unwrap();
+        folder.add_memo(&record).unwrap();
+        fs::create_dir_all(root.join(path)).unwrap();
         for download in &record.downloads[..saved] {
-            let key = record.key(download);
-            let destination = mirror.destination(&key, &download.path, expected(download));
-            let destination = destination.unwrap();
-            let mut partial = destination.partial().await.unwrap();
-            partial.write(b"frame").unwrap();
-            let placed = destination.place(partial).await.unwrap();
-            mirror.add_placed(placed).unwrap();
+            fs::write(root.join(&download.path), "frame").unwrap();
+            folder.has(&record.key(download), download).await.unwrap();
         }
     }
 
     async fn check(root: &Path, template: Option<&str>, existing: &[&str], taken: &[&str]) {
-        let mut mirror = Mirror::open_existing(root, LAYOUT, true).unwrap();
-        let contents = Contents::read(root, mirror.as_mut(), template);
+        let open = || Folder::open(root, LAYOUT, true).unwrap();
+        let mut folder = LAYOUT.exists_in(root).then(open);
+        let contents = Contents::read(root, folder.as_mut(), template);
         let contents = contents.await.unwrap();
         let paths: Vec<&str> = contents.existing.iter().map(|it| &*it.path).collect();
         assert_eq!(paths, existing);

@@ -16,9 +16,8 @@ use protocol::id::SubclipId;
 
 use super::timeline_import;
 use crate::client::Client;
-use crate::client::transfer::cannot_write;
 use crate::missing::{self, Missing};
-use crate::output::mirror::Mirror;
+use crate::output::Folder;
 use crate::{Error, Kind, Shared};
 use folder::{Contents, LAYOUT};
 use report::Report;
@@ -64,9 +63,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let timeline = timeline.transpose()?;
     let client = Client::new(shared)?;
 
-    let mut mirror =
-        Mirror::open_existing(root, LAYOUT, args.dry_run).map_err(|error| cannot_write(&error))?;
-    let contents = Contents::read(root, mirror.as_mut(), args.name.as_deref());
+    // The folder isn't created for a request that the node rejects.
+    let open = || Folder::open(root, LAYOUT, args.dry_run);
+    let mut folder = LAYOUT.exists_in(root).then(open).transpose()?;
+    let contents = Contents::read(root, folder.as_mut(), args.name.as_deref());
     let contents = Box::pin(contents).await.map_err(|error| {
         let message = format!("cannot read {}: {error}", root.display());
         Error::new(Kind::Failed, message)
@@ -92,11 +92,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 
     if !args.dry_run {
-        let mirror = match mirror {
-            Some(mirror) => mirror,
-            None => Mirror::open_as(root, LAYOUT).map_err(|error| cannot_write(&error))?,
-        };
-        let saved = Box::pin(save::all(&client, mirror, &request, &mut pull, &mut report)).await;
+        let folder = folder.map_or_else(open, Ok)?;
+        let saved = Box::pin(save::all(&client, folder, &request, &mut pull, &mut report)).await;
         saved.map_err(|error| error.hint("run the same command again to continue"))?;
     }
 

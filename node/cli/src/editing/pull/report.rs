@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use api_types::editing::pull::{
-    MissingEvent, Pull, PullDownload, PullFile, PullFileKind, PullFileStatus,
-};
+use api_types::editing::pull::{MissingEvent, Pull, PullFile, PullFileKind, PullFileStatus};
 use serde_json::json;
 
 use crate::missing::Missing;
+use crate::output::folder::Totals;
 use crate::progress::Bars;
 use crate::{Shared, output, table};
 
@@ -21,11 +20,8 @@ pub(super) struct Report {
     originals: BTreeSet<String>,
     /// The warnings that have been printed.
     warnings: BTreeSet<String>,
-    /// Files that this run downloaded. Each frame of an image sequence counts.
-    downloaded: u64,
-    downloaded_bytes: u64,
-    /// Downloads that were verified only by their size.
-    unverified: u64,
+    /// Each frame of an image sequence counts as a file.
+    pub(super) totals: Totals,
 }
 
 impl Report {
@@ -35,9 +31,7 @@ impl Report {
             list: None,
             originals: BTreeSet::new(),
             warnings: BTreeSet::new(),
-            downloaded: 0,
-            downloaded_bytes: 0,
-            unverified: 0,
+            totals: Totals::default(),
         }
     }
 
@@ -69,12 +63,6 @@ impl Report {
         ));
     }
 
-    pub(super) fn downloaded(&mut self, download: &PullDownload) {
-        self.downloaded += 1;
-        self.downloaded_bytes += download.size_bytes;
-        self.unverified += u64::from(download.blake3.is_none());
-    }
-
     /// Prints the saved files and the missing events. A dry run has no `folder`.
     pub(super) fn finish(&self, pull: &Pull, folder: Option<&Path>, missing: &mut Missing) {
         match folder {
@@ -93,9 +81,9 @@ impl Report {
             "dry_run": folder.is_none(),
             "files": pull.files.len(),
             "existing": existing(pull),
-            "downloaded": self.downloaded,
-            "downloaded_bytes": self.downloaded_bytes,
-            "unverified": self.unverified,
+            "downloaded": self.totals.downloaded,
+            "downloaded_bytes": self.totals.downloaded_bytes,
+            "unverified": self.totals.unverified,
             "missing": missing.count(),
             "list": self.list,
             "pull": pull,
@@ -149,12 +137,12 @@ impl Report {
         self.print_files(pull);
         self.print(&format!(
             "Downloaded {} ({}) to {}.",
-            table::count(self.downloaded, "file"),
-            table::bytes(self.downloaded_bytes),
+            table::count(self.totals.downloaded, "file"),
+            table::bytes(self.totals.downloaded_bytes),
             folder.display()
         ));
-        if self.unverified > 0 {
-            let files = table::count(self.unverified, "file");
+        if self.totals.unverified > 0 {
+            let files = table::count(self.totals.unverified, "file");
             self.print(&format!("Verified by size only: {files}."));
         }
         if let Some(list) = &self.list {

@@ -221,7 +221,7 @@ async fn apply(
                     .await
                     .map(|()| Vec::new());
             };
-            let mut folder = Folder::new(root, args.force);
+            let folder = Folder::new(root, args.force);
             let mut parts = files::download(bars, client, &mut made, &folder).await?;
             folder.prepare(&mut parts).await?;
             add_markers(client, request, &mut made).await?;

@@ -5,6 +5,7 @@
 //! of an image sequence go to `originals/PROJECT/SHOT`.
 
 mod metadata;
+mod originals;
 mod report;
 mod transcripts;
 
@@ -13,40 +14,47 @@ use std::path::Path;
 
 use api_types::Page;
 use api_types::access::users::Project;
-use api_types::library::sequence::Sequence;
 use api_types::library::video::{Video, VideoStatus};
-use api_types::upload::card::{Card, CardContents};
+use api_types::upload::card::{Card, CardContents, CardFile};
 use futures::future::join_all;
+use node_base::listing::frames::split;
 use protocol::id::{BinId, CardId, ProjectId, VideoId};
 use protocol::name::fitted;
-use protocol::name::{portable, portable_name};
 use serde::de::DeserializeOwned;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
-use super::sequence::{frames, shot_name};
-use crate::client::transfer::{self, Failure, cannot_write};
+use crate::client::transfer::Failure;
 use crate::client::{Client, unknown};
 use crate::missing::{self, Missing};
-use crate::output::mirror::{Expected, Mirror};
-use crate::progress::{Bars, Progress};
+use crate::output::folder::{Conflicts, Folder, Layout};
+use crate::progress::Bars;
+use crate::upload::cards::files;
 use crate::{Error, Kind, Shared};
 use metadata::{Bin, Review};
-use report::{Report, Totals};
+use report::Report;
+
+const LAYOUT: Layout = Layout {
+    state: ".reelmesh-download",
+    title: "library",
+    ignored: &[],
+    conflicts: Conflicts::Number,
+};
 
 const ORIGINALS: &str = "originals";
 const METADATA: &str = "metadata";
 /// Number of videos whose comments are fetched concurrently.
 const PARALLEL: usize = 8;
+/// Number of videos whose originals are downloaded before their metadata.
+const BATCH: usize = 32;
 
 /// A video as the node sent it.
 type Fields = Map<String, Value>;
 
-/// The id and name of a card, and a path on it.
-type OnCard<'a> = (CardId, &'a str, &'a str);
+type Item = (Video, Fields);
 
-struct Download<'a> {
+struct Export<'a> {
     client: &'a Client,
-    mirror: Mirror,
+    folder: Folder,
     report: Report,
     only: Option<ProjectId>,
     projects: BTreeMap<ProjectId, String>,
@@ -73,13 +81,13 @@ pub(super) async fn run(
     let projects: Page<Project> = client.fetch_with_retry("/projects", &[]).await?;
     let projects = projects.items;
     let bars = Bars::new(shared);
-    let mut download = Download {
+    let mut download = Export {
         client,
-        mirror: Mirror::open(folder, should_verify).map_err(|error| cannot_write(&error))?,
+        folder: Folder::open(folder, LAYOUT, false)?,
         report: Report {
             missing: Missing::new(&bars, partial),
             bars,
-            totals: Totals::default(),
+            in_trash: 0,
         },
         only,
         projects: projects
@@ -91,6 +99,8 @@ pub(super) async fn run(
         subtitle_files: BTreeMap::new(),
         cards: BTreeMap::new(),
     };
+    download.folder.should_verify = should_verify;
+
     let result = Box::pin(async {
         download.videos().await?;
         download.cards().await?;
@@ -99,13 +109,14 @@ pub(super) async fn run(
     });
     let result = result.await;
     download.report.bars.finish();
-    let finished = download.mirror.finish().await;
-    let result = result.and_then(|()| finished.map_err(|error| cannot_write(&error)));
+    let result = result.and(download.folder.finish());
     result.map_err(|error| error.hint("run the same command again to continue"))?;
-    download.report.finish(folder, shared.json)
+    download
+        .report
+        .finish(folder, download.folder.totals, shared.json)
 }
 
-impl Download<'_> {
+impl Export<'_> {
     /// Downloads the videos, oldest first, so that the oldest of several gets the plain name.
     async fn videos(&mut self) -> Result<(), Error> {
         let mut query = vec![("sort", "created_at".to_owned())];
@@ -118,13 +129,18 @@ impl Download<'_> {
                 let total = usize::try_from(page.total).unwrap_or(usize::MAX);
                 self.report.bars.count(total);
             }
-            for chunk in page.items.chunks(PARALLEL) {
-                let videos: Vec<Video> = chunk.iter().map(parse).collect::<Result<_, _>>()?;
-                let reviews = videos.iter().map(|video| Review::fetch(self.client, video));
-                let reviews = join_all(reviews).await;
-                for ((video, fields), review) in videos.iter().zip(chunk).zip(reviews) {
-                    self.video(video, fields, Some(review)).await?;
-                    Box::pin(self.parts(video)).await?;
+
+            for batch in page.items.chunks(BATCH) {
+                let batch: Vec<Item> =
+                    batch.iter().cloned().map(parse).collect::<Result<_, _>>()?;
+                Box::pin(self.items(&batch, |_| true)).await?;
+
+                // No list has the later files of a spanned recording once their card is gone.
+                let parts = batch.iter().flat_map(|(video, _)| &video.parts);
+                let parts = parts.map(|part| (part.id, part.filename.clone()));
+                let parts = self.fetch_unseen(parts.collect()).await?;
+                Box::pin(self.items(&parts, |_| false)).await?;
+                for _ in &batch {
                     self.report.bars.one_more();
                 }
             }
@@ -133,23 +149,6 @@ impl Download<'_> {
                 return Ok(());
             }
         }
-    }
-
-    /// Downloads the later files of a spanned recording. No list has them once their card is gone.
-    async fn parts(&mut self, video: &Video) -> Result<(), Error> {
-        for part in &video.parts {
-            if !self.seen.insert(part.id) {
-                continue;
-            }
-            let path = format!("/videos/{}", part.id);
-            let fields = self.client.fetch_with_retry::<Fields>(&path, &[]).await;
-            let fields = fields.map_err(Failure::from);
-            if let Some(fields) = self.report.check(&part.filename, Some(part.id), fields)? {
-                let file: Video = parse(&fields)?;
-                self.video(&file, &fields, None).await?;
-            }
-        }
-        Ok(())
     }
 
     /// Downloads the card files that are not in the list of videos.
@@ -164,18 +163,15 @@ impl Download<'_> {
                 break;
             }
         }
+
         for (id, name) in cards.into_iter().rev() {
-            let path = format!("/cards/{id}");
             let card = self
                 .client
-                .fetch_with_retry::<CardContents>(&path, &[])
+                .fetch_with_retry(&format!("/cards/{id}"), &[])
                 .await;
-            let name = format!("card {name}");
-            if let Some(card) = self
-                .report
-                .check(&name, None, card.map_err(Failure::from))?
-            {
-                self.card(&card).await?;
+            let card = card.map_err(Failure::from);
+            if let Some(card) = self.report.check(&format!("card {name}"), None, card)? {
+                Box::pin(self.card(&card)).await?;
             }
         }
         Ok(())
@@ -183,242 +179,101 @@ impl Download<'_> {
 
     async fn card(&mut self, contents: &CardContents) -> Result<(), Error> {
         let card = &contents.card;
-        let recordings = contents.recordings.iter();
-        let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
-        let files: Vec<_> = files.chain(&contents.others).collect();
-        for file in &files {
-            let Some(id) = file.id.filter(|id| !self.seen.contains(id)) else {
-                continue;
-            };
-            // A video that was not in the project's list belongs to another project.
-            let is_listed = !matches!(
-                file.status,
-                Some(VideoStatus::Kept | VideoStatus::Uploading)
-            );
-            if self.only.is_some() && is_listed {
-                continue;
-            }
-            let path = format!("/videos/{id}");
-            let fields = self.client.fetch_with_retry::<Fields>(&path, &[]).await;
-            let name = format!("{}/{}", card.name, file.path);
-            let Some(fields) = self
-                .report
-                .check(&name, Some(id), fields.map_err(Failure::from))?
-            else {
-                continue;
-            };
-            let video = parse(&fields)?;
-            if self.only.is_none_or(|only| only == video.project) {
-                let review = match video.status {
-                    VideoStatus::Kept => None,
-                    _ if video.part_of.is_some() => None,
-                    _ => Some(Review::fetch(self.client, &video).await),
-                };
-                self.video(&video, &fields, review).await?;
-            }
-        }
+        let name = |file: &CardFile| format!("{}/{}", card.name, file.path);
+
+        // A video that was not in the project's list belongs to another project.
+        let unlisted = files(contents).filter(|file| {
+            self.only.is_none()
+                || matches!(
+                    file.status,
+                    Some(VideoStatus::Kept | VideoStatus::Uploading)
+                )
+        });
+        let unlisted = unlisted.filter_map(|file| Some((file.id?, name(file))));
+        let mut items = self.fetch_unseen(unlisted.collect()).await?;
+        items.retain(|(video, _)| self.only.is_none_or(|only| only == video.project));
+        let is_video = |video: &Video| video.status != VideoStatus::Kept && video.part_of.is_none();
+        Box::pin(self.items(&items, is_video)).await?;
+
         // A card with only empty files belongs to no project.
-        let has_no_project = files.iter().all(|file| file.id.is_none());
+        let has_no_project = files(contents).all(|file| file.id.is_none());
         let default = Some(ProjectId::LIBRARY)
             .filter(|id| has_no_project && self.only.is_none_or(|only| only == *id));
         let Some(project) = self.cards.get(&card.id).copied().or(default) else {
             return Ok(());
         };
-        for file in files.iter().filter(|file| file.id.is_none()) {
-            let location = (card.id, card.name.as_str(), file.path.as_str());
-            let result = self.file(project, None, Some(location)).await;
-            let name = format!("{}/{}", card.name, file.path);
-            self.report.check(&name, None, result)?;
+        for file in files(contents).filter(|file| file.id.is_none()) {
+            let result = match self.file(project, None, Some((card.id, &card.name, &file.path))) {
+                Ok(empty) => self.save(vec![empty]).await?.remove(0),
+                Err(failure) => Err(failure),
+            };
+            self.report.check(&name(file), None, result)?;
         }
         Ok(())
     }
 
-    /// Downloads a video's original to each of its paths, and returns them.
-    async fn original(&mut self, video: &Video) -> Result<Vec<String>, Error> {
-        let mut locations = Vec::new();
-        for location in &video.cards {
-            self.seen.insert(video.id);
-            self.cards.entry(location.card).or_insert(video.project);
-            locations.push(Some((
-                location.card,
-                location.name.as_str(),
-                location.path.as_str(),
-            )));
-        }
-        if locations.is_empty() {
-            locations.push(None);
-        }
-        let mut files = Vec::new();
-        for location in &locations {
-            let result = match &video.sequence {
-                Some(sequence) => Box::pin(self.frames(video, sequence)).await,
-                None => self.file(video.project, Some(video), *location).await,
-            };
-            let name = location.map_or_else(
-                || video.filename.clone(),
-                |(_, card, path)| format!("{card}/{path}"),
-            );
-            files.extend(self.report.check(&name, Some(video.id), result)?);
-        }
-        Ok(files)
-    }
-
-    /// Downloads a video's original. With `review`, also saves its transcripts and its metadata.
-    async fn video(
-        &mut self,
-        video: &Video,
-        fields: &Fields,
-        review: Option<Result<Review, Error>>,
-    ) -> Result<(), Error> {
-        let files = Box::pin(self.original(video)).await?;
-        let Some(review) = review else {
-            return Ok(());
-        };
-        // The comments and transcripts are saved even if the original is missing.
-        let written = async {
-            let card = video.cards.first();
-            let card = card.map(|it| (it.card, it.name.as_str(), it.path.as_str()));
-            let original = match files.first() {
-                Some(path) => path.clone(),
-                None => self.preferred_path(video.project, &video.filename, card)?,
-            };
-            let transcripts = Box::pin(self.transcripts(video, &original)).await?;
-            let review = review?;
-            let relative = original.strip_prefix(ORIGINALS).unwrap_or(&original);
-            let (folder, name) = relative.rsplit_once('/').unwrap_or(("", relative));
-            let path = format!("{METADATA}/{folder}/{}", fitted(name, ".json"));
-            let project = project_name(&self.projects, video.project);
-            let (fields, bins) = (fields.clone(), &self.bins);
-            let document =
-                metadata::document(video, fields, &review, &project, bins, &files, &transcripts);
-            let key = format!("metadata {}", video.id);
-            self.mirror.put(&key, &path, &document).await?;
-            Ok::<(), Failure>(())
-        };
-        let written = Box::pin(written).await;
-        let name = format!("the metadata of {}", video.filename);
-        self.report.check(&name, Some(video.id), written).map(drop)
-    }
-
-    /// Downloads one file unless it is present, and returns its path. Without a video, it is empty.
-    async fn file(
-        &mut self,
-        project: ProjectId,
-        video: Option<&Video>,
-        location: Option<OnCard<'_>>,
-    ) -> Result<String, Failure> {
-        let empty = blake3::hash(b"").to_hex();
-        let expected = Expected {
-            size_bytes: video.map_or(0, |video| video.size_bytes),
-            blake3: video.map_or(Some(empty.as_str()), |video| video.blake3.as_deref()),
-        };
-        if video.is_some_and(|video| video.status == VideoStatus::Uploading) {
-            let reason =
-                "it has not finished uploading; resume the upload, or delete it with `reelmesh rm`";
-            return Err(Failure::Item(reason.to_owned()));
-        }
-        let id = video.map_or(VideoId::LEAST, |video| video.id);
-        let key = match location {
-            Some((card, _, path)) => format!("file {id} {card} {path}"),
-            None => format!("file {id}"),
-        };
-        let name = video.map_or("", |video| video.filename.as_str());
-        let preferred = self.preferred_path(project, name, location)?;
-        let source = format!("/videos/{id}/original");
-        self.save(&key, &preferred, &source, expected).await
-    }
-
-    /// Downloads the frames of an image sequence, and returns the path of their folder.
-    async fn frames(&mut self, video: &Video, sequence: &Sequence) -> Result<String, Failure> {
-        let id = video.id;
-        let files = match frames::list(self.client, id, None).await {
-            Ok(files) => files,
-            Err(error) => {
-                self.client.fail_over().await.map_err(Failure::Fatal)?;
-                let again = frames::list(self.client, id, None).await;
-                again.map_err(|_| Failure::Item(error.to_string()))?
+    /// Fetches those of the `files`, which are given with their names, that haven't been handled.
+    async fn fetch_unseen(&mut self, files: Vec<(VideoId, String)>) -> Result<Vec<Item>, Error> {
+        let mut items = Vec::new();
+        for (id, name) in files {
+            if self.seen.insert(id) {
+                let fields = self
+                    .client
+                    .fetch_with_retry(&format!("/videos/{id}"), &[])
+                    .await;
+                let fields = self
+                    .report
+                    .check(&name, Some(id), fields.map_err(Failure::from))?;
+                items.extend(fields.map(parse).transpose()?);
             }
-        };
-        let parent = self.project_folder(video.project)?;
-        let key = format!("sequence {id} {}", video.project);
-        let folder = self.mirror.folder(&key, &parent, &shot_name(sequence))?;
-        for file in &files {
-            let expected = Expected {
-                size_bytes: file.size_bytes,
-                blake3: file.blake3.as_deref(),
-            };
-            let key = format!("frame {id} {}", file.number);
-            let preferred = format!("{folder}/{}", portable_name(&file.filename));
-            let source = format!("/videos/{id}/frames/{}", file.number);
-            let result = self.save(&key, &preferred, &source, expected).await;
-            self.report.check(&file.filename, Some(id), result)?;
         }
-        Ok(folder)
+        Ok(items)
     }
 
-    /// Downloads the API path `source` unless the file is present, and returns the file's path.
-    async fn save(
+    /// Downloads the originals of `items`, and the transcripts and the metadata of the videos.
+    async fn items(&mut self, items: &[Item], is_video: fn(&Video) -> bool) -> Result<(), Error> {
+        let videos: Vec<&Video> = items.iter().map(|(video, _)| video).collect();
+        let paths = Box::pin(self.originals(&videos)).await?;
+
+        let mut described: Vec<_> = items.iter().zip(&paths).collect();
+        described.retain(|((video, _), _)| is_video(video));
+        for chunk in described.chunks(PARALLEL) {
+            let reviews = chunk
+                .iter()
+                .map(|((video, _), _)| Review::fetch(self.client, video));
+            for ((item, paths), review) in chunk.iter().zip(join_all(reviews).await) {
+                let written = Box::pin(self.describe(item, paths, review)).await;
+                let name = format!("the metadata of {}", item.0.filename);
+                self.report.check(&name, Some(item.0.id), written)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Saves a video's transcripts and metadata, even if its original is at none of its `paths`.
+    async fn describe(
         &mut self,
-        key: &str,
-        preferred: &str,
-        source: &str,
-        expected: Expected<'_>,
-    ) -> Result<String, Failure> {
-        let location = self.mirror.locate(key, preferred, expected).await?;
-        let path = location.path;
-        if let Some(changed) = location.changed {
-            self.report.notice(&format!(
-                "{changed} differs from the original and was left unchanged. The original is saved as {path}."
-            ));
-        }
-        if location.is_present {
-            self.report.totals.present += 1;
-        } else {
-            let mut partial = self.mirror.partial(key).await?;
-            let bars = &self.report.bars;
-            let progress = Progress::new(bars, Path::new(&path), &path, expected.size_bytes);
-            let received =
-                transfer::download(self.client, source, expected, &mut partial, &progress);
-            let received = Box::pin(received).await;
-            progress.clear();
-            received?;
-            self.mirror.place(key, &path, partial)?;
-            progress.event("downloaded", json!({ "size_bytes": expected.size_bytes }));
-            self.report.totals.downloaded += 1;
-            self.report.totals.downloaded_bytes += expected.size_bytes;
-        }
-        if expected.blake3.is_none() {
-            self.report.totals.unverified += 1;
-            self.report.notice(&format!(
-                "{path} was verified only by its size, because the cluster has not hashed it yet."
-            ));
-        }
-        let checkpoint = self.mirror.checkpoint().await;
-        checkpoint.map_err(|error| Failure::Fatal(cannot_write(&error)))?;
-        Ok(path)
-    }
-
-    fn project_folder(&mut self, project: ProjectId) -> Result<String, Failure> {
-        let title = project_name(&self.projects, project);
-        Ok(self
-            .mirror
-            .folder(&format!("project {project}"), ORIGINALS, &title)?)
-    }
-
-    /// The path that a file gets unless it is taken.
-    fn preferred_path(
-        &mut self,
-        project: ProjectId,
-        name: &str,
-        location: Option<OnCard<'_>>,
-    ) -> Result<String, Failure> {
-        let folder = self.project_folder(project)?;
-        let Some((card, title, path)) = location else {
-            return Ok(format!("{folder}/{}", portable_name(name)));
+        (video, fields): &Item,
+        paths: &[String],
+        review: Result<Review, Error>,
+    ) -> Result<(), Failure> {
+        let card = video.cards.first();
+        let card = card.map(|it| (it.card, it.name.as_str(), it.path.as_str()));
+        let original = match paths.first() {
+            Some(path) => path.clone(),
+            None => self.preferred_path(video.project, &video.filename, card)?,
         };
-        let key = format!("card {card} {project}");
-        let folder = self.mirror.folder(&key, &folder, title)?;
-        Ok(format!("{folder}/{}", portable(path)))
+        let transcripts = Box::pin(self.transcripts(video, &original)).await?;
+
+        let project = project_name(&self.projects, video.project);
+        let (fields, bins) = (fields.clone(), &self.bins);
+        let document =
+            metadata::document(video, fields, &review?, &project, bins, paths, &transcripts);
+
+        let (folder, name) = split(original.strip_prefix(ORIGINALS).unwrap_or(&original));
+        let path = format!("{METADATA}/{folder}/{}", fitted(name, ".json"));
+        let key = format!("metadata {}", video.id);
+        self.folder.put(&key, &path, &document).await.map(drop)
     }
 }
 
@@ -431,8 +286,9 @@ fn project_name(projects: &BTreeMap<ProjectId, String>, id: ProjectId) -> String
     }
 }
 
-fn parse(fields: &Fields) -> Result<Video, Error> {
-    unknown::parse(Value::Object(fields.clone()).to_string().as_bytes()).map_err(|error| {
+fn parse(fields: Fields) -> Result<Item, Error> {
+    let video = unknown::parse(Value::Object(fields.clone()).to_string().as_bytes());
+    video.map(|video| (video, fields)).map_err(|error| {
         Error::new(
             Kind::Failed,
             format!("unexpected response from the node: {error}"),

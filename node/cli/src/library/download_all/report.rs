@@ -7,31 +7,19 @@ use api_types::access::users::Project;
 use api_types::library::trash::TrashedVideo;
 use api_types::library::video::HiddenProjects;
 use protocol::id::{ProjectId, VideoId};
-use serde::Serialize;
 use serde_json::json;
 
 use crate::client::Client;
 use crate::client::transfer::Failure;
 use crate::missing::Missing;
+use crate::output::folder::Totals;
 use crate::progress::Bars;
 use crate::{Error, Kind, output, table};
-
-#[derive(Debug, Default, Serialize)]
-pub(super) struct Totals {
-    /// Files that this run downloaded.
-    pub(super) downloaded: u64,
-    pub(super) downloaded_bytes: u64,
-    /// Files that were already in the folder.
-    pub(super) present: u64,
-    /// Files that were verified only by their size.
-    pub(super) unverified: u64,
-    in_trash: u64,
-}
 
 #[derive(Debug)]
 pub(super) struct Report {
     pub(super) bars: Bars,
-    pub(super) totals: Totals,
+    pub(super) in_trash: u64,
     pub(super) missing: Missing,
 }
 
@@ -54,8 +42,8 @@ impl Report {
     ) -> Result<Option<T>, Error> {
         match result {
             Ok(value) => Ok(Some(value)),
-            Err(Failure::Item(reason)) => {
-                self.missing(name, video, &reason);
+            Err(Failure::Item(error)) => {
+                self.missing(name, video, &error.to_string());
                 Ok(None)
             }
             Err(Failure::Fatal(error)) => Err(error),
@@ -111,16 +99,16 @@ impl Report {
                 let reason = "the upload is held in the trash until a manager restores it";
                 self.missing(&video.filename, Some(video.id), reason);
             } else {
-                self.totals.in_trash += 1;
+                self.in_trash += 1;
             }
         }
         Ok(())
     }
 
     /// Prints the totals, and fails if anything is missing.
-    pub(super) fn finish(&self, folder: &Path, is_json: bool) -> Result<(), Error> {
-        let totals = &self.totals;
+    pub(super) fn finish(&self, folder: &Path, totals: Totals, is_json: bool) -> Result<(), Error> {
         let mut summary = json!(totals);
+        summary["in_trash"] = self.in_trash.into();
         summary["missing"] = self.missing.count().into();
         self.bars.event("summary", summary);
         if !is_json {
@@ -133,7 +121,7 @@ impl Report {
             let counts = [
                 ("Already in the folder", totals.present),
                 ("Verified by size only", totals.unverified),
-                ("In the trash, not downloaded", totals.in_trash),
+                ("In the trash, not downloaded", self.in_trash),
             ];
             let counts = counts.into_iter().filter(|(_, count)| *count > 0);
             lines.extend(

@@ -8,11 +8,11 @@ use protocol::name::fitted;
 use protocol::transcript::TranscriptId;
 use serde_json::{Value, json};
 
-use super::Download;
+use super::Export;
 use crate::Error;
 use crate::client::transfer::Failure;
 
-impl Download<'_> {
+impl Export<'_> {
     /// Saves the transcripts of a video whose original is at the path `original`, and returns their
     /// entries for its metadata.
     pub(super) async fn transcripts(
@@ -74,8 +74,8 @@ impl Download<'_> {
         let Some(file) = file.map_err(Failure::Fatal)? else {
             return Ok(Vec::new());
         };
-        let paths = Box::pin(self.original(&file)).await;
-        let paths = paths.map_err(Failure::Fatal)?;
+        let paths = Box::pin(self.originals(&[&file])).await;
+        let paths = paths.map_err(Failure::Fatal)?.remove(0);
         self.subtitle_files.insert(id, paths.clone());
         Ok(paths)
     }
@@ -92,7 +92,7 @@ impl Download<'_> {
             && !transcript.is_automatic
         {
             if !transcript.is_ready && transcript.corrections > 0 {
-                return Err(Failure::Item(error.clone()));
+                return Err(Failure::item(error.as_str()));
             }
             let warning = format!("Warning: {}: {error}", video.filename);
             self.report.notice(&warning);
@@ -101,7 +101,7 @@ impl Download<'_> {
             return Ok(None);
         }
         if !transcript.is_automatic && transcript.corrections == 0 {
-            self.mirror.remove(&key).await?;
+            self.folder.remove(&key).await?;
             return Ok(None);
         }
         let source = format!("/videos/{}/transcript-export", video.id);
@@ -121,10 +121,10 @@ impl Download<'_> {
         let document = match document {
             Ok(document) => document,
             Err(error) if error.code() == "nothing_to_export" => {
-                self.mirror.remove(&key).await?;
+                self.folder.remove(&key).await?;
                 return Ok(None);
             }
-            Err(error) => return Err(Failure::Item(error.to_string())),
+            Err(error) => return Err(Failure::Item(error)),
         };
         let (folder, name) = original.rsplit_once('/').unwrap_or(("", original));
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
@@ -137,7 +137,7 @@ impl Download<'_> {
         let language = language.map_or_else(String::new, |tag| format!(".{tag}"));
         let name = fitted(stem, &format!(".{kind}{language}.vtt"));
         let preferred = format!("{folder}/{name}");
-        Ok(Some(self.mirror.put(&key, &preferred, &document).await?))
+        Ok(Some(self.folder.put(&key, &preferred, &document).await?))
     }
 }
 

@@ -1,6 +1,5 @@
 //! `reelmesh sequences`: the settings and the replaced frames of image sequences.
 
-pub(super) mod download;
 pub(crate) mod frames;
 pub(crate) mod settings;
 

@@ -1,34 +1,52 @@
-//! The append-only record of what a mirror has written, with one JSON value per line.
+//! The append-only record of the files in a folder, with one JSON value per line.
 //!
 //! Memory holds only an index of it. File records are not synced one by one: if one is lost, the
 //! next run recognises the file by its hash.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{File, TryLockError};
+use std::fs::{File, Metadata, TryLockError};
 use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use durable::sync_file;
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::partial::Digest;
+use super::Layout;
+use crate::output::Digest;
 
-/// A file or folder in the mirror. A later record with the same key replaces it.
+/// A file or subfolder. A later record with the same key replaces it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) key: String,
-    /// Relative to the mirror, separated by `/`.
+    /// Relative to the folder, separated by `/`.
     pub(super) path: String,
     /// `None` for a folder.
     pub(super) file: Option<Written>,
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Written {
     pub(super) digest: Digest,
-    pub(super) modified_ns: i64,
+    modified_ns: i64,
+}
+
+impl Written {
+    pub(super) fn new(digest: Digest, file: &Metadata) -> Self {
+        let modified = file.modified().unwrap_or(UNIX_EPOCH);
+        let since = modified.duration_since(UNIX_EPOCH).unwrap_or_default();
+        Self {
+            digest,
+            modified_ns: i64::try_from(since.as_nanos()).unwrap_or(i64::MAX),
+        }
+    }
+
+    /// Whether `file` still has its size and its modification time.
+    pub(super) fn describes(&self, file: &Metadata) -> bool {
+        file.len() == self.digest.size_bytes && *self == Self::new(self.digest.clone(), file)
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -46,40 +64,36 @@ enum Line {
 
 #[derive(Debug)]
 pub(super) struct Journal {
+    pub(super) layout: Layout,
     file: File,
     /// Offset of each record, by the fingerprint of its key.
     offsets: BTreeMap<u64, u64>,
     /// Fingerprints of the case-folded paths of all records.
     paths: BTreeSet<u64>,
-    unlisted: Vec<Record>,
+    /// The files that are not in a checksum file yet.
+    pub(super) unlisted: Vec<Record>,
     /// The memos of earlier runs, oldest first.
-    memos: Vec<Value>,
+    pub(super) memos: Vec<Value>,
     /// Whether new lines are discarded.
     is_read_only: bool,
 }
 
 impl Journal {
-    /// Opens or creates the journal, and locks it.
-    pub(super) fn open(path: &Path) -> io::Result<Self> {
+    /// Opens or creates the journal, and locks it. That of a dry run must exist.
+    pub(super) fn open(path: &Path, layout: Layout, is_read_only: bool) -> io::Result<Self> {
         let mut options = File::options();
-        let file = options.read(true).append(true).create(true).open(path)?;
+        options.read(true).append(!is_read_only);
+        let file = options.create(!is_read_only).open(path)?;
         // Other errors mean that the file system has no locks.
-        if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+        if !is_read_only && matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
             return Err(io::Error::other(
                 "another download is writing to this folder",
             ));
         }
-        Self::read(file, false)
-    }
 
-    /// Opens the journal for a dry run.
-    pub(super) fn open_read_only(path: &Path) -> io::Result<Self> {
-        Self::read(File::open(path)?, true)
-    }
-
-    fn read(file: File, is_read_only: bool) -> io::Result<Self> {
         let mut reader = BufReader::new(file.try_clone()?);
         let mut journal = Self {
+            layout,
             file,
             offsets: BTreeMap::new(),
             paths: BTreeSet::new(),
@@ -120,6 +134,11 @@ impl Journal {
         self.paths.contains(&fingerprint(&folded(path)))
     }
 
+    /// Keeps other files of this run from taking `path`.
+    pub(super) fn reserve(&mut self, path: &str) {
+        self.paths.insert(fingerprint(&folded(path)));
+    }
+
     pub(super) fn save(&mut self, record: Record) -> io::Result<()> {
         self.append(Line::Saved(record))
     }
@@ -129,21 +148,12 @@ impl Journal {
         self.append(Line::Added(record))
     }
 
-    /// The files that are not in a checksum file yet.
-    pub(super) fn unlisted(&self) -> &[Record] {
-        &self.unlisted
-    }
-
     pub(super) fn mark_listed(&mut self) -> io::Result<()> {
         self.append(Line::Listed)
     }
 
     pub(super) fn add_memo(&mut self, memo: Value) -> io::Result<()> {
         self.append(Line::Memo(memo))
-    }
-
-    pub(super) fn take_memos(&mut self) -> Vec<Value> {
-        std::mem::take(&mut self.memos)
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {
@@ -166,7 +176,7 @@ impl Journal {
     fn index(&mut self, line: Line, offset: u64) {
         if let Line::Saved(record) | Line::Added(record) = &line {
             self.offsets.insert(fingerprint(&record.key), offset);
-            self.paths.insert(fingerprint(&folded(&record.path)));
+            self.reserve(&record.path);
         }
         match line {
             Line::Saved(_) | Line::Memo(_) => {}
