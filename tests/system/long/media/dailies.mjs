@@ -10,7 +10,7 @@
 // @short --clips 6
 // @seconds 80
 // @covers node/publish/src/folder_delivery crates/catalog/src/editing/proxy_rule coordinator/src/raft/proxy_rules.rs
-// @covers node/src/app/deliveries.rs node/base/src/delivery_journal crates/worker/src/jobs/proxy
+// @covers node/src/app/deliveries.rs node/base/src/delivery_journal crates/worker/src/jobs/file
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -12,7 +12,7 @@
 // @seconds 45
 // @covers crates/catalog/src/render/file_pieces.rs crates/catalog/src/render/plan/file.rs
 // @covers node/render/src/runner/fetched_pieces.rs node/publish/src/service/cleanup.rs
-// @covers crates/worker/src/jobs/file_pieces.rs crates/worker/src/jobs/proxy crates/worker/src/jobs/subclip/pieces.rs
+// @covers crates/worker/src/write/pieces.rs crates/worker/src/jobs/file
 
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

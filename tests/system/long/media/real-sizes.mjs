@@ -13,7 +13,7 @@
 // @seconds 1200
 // @covers node/render/src/sandbox node/render/src/task node/render/src/runner node/render/src/process
 // @covers crates/catalog/src/render/file_pieces.rs crates/catalog/src/render/scheduler/estimate.rs
-// @covers crates/worker/src/jobs/file_pieces.rs crates/worker/src/jobs/proxy crates/container/src/mp4 node/storage/src/origin
+// @covers crates/worker/src/write/pieces.rs crates/worker/src/jobs/file crates/container/src/mp4 node/storage/src/origin
 
 import assert from "node:assert/strict";
 import { rmSync, statSync } from "node:fs";
