@@ -113,3 +113,96 @@ fn lut(catalog: &Catalog, spec: &Spec) -> Result<Option<Lut>, Failure> {
     };
     lut.cloned().map(Some).ok_or_else(|| missing("its LUT"))
 }
+
+#[cfg(test)]
+mod tests {
+    use catalog::render::budget::Budget;
+    use protocol::format_level::FormatLevel;
+    use protocol::id::NodeId;
+    use testkit::commands;
+    use testkit::probe::{ProbeBuilder, stereo_track};
+    use testkit::world::{self, World, at_ms, proxy_id, video_id};
+
+    use super::*;
+    use crate::task::AttemptTask;
+
+    /// Two nodes, and a queued proxy of a video of ten minutes.
+    fn with_long_proxy(level: FormatLevel) -> World {
+        let mut world = World::at_level(level);
+        for node in [1, 2] {
+            let node = testkit::cluster::render_node(NodeId(node));
+            world
+                .apply(at_ms(0), commands::announce(node))
+                .reply
+                .unwrap();
+        }
+
+        let probe = ProbeBuilder::new(1920, 1080, 15_000).random_access(true);
+        let probe = probe.audio(stereo_track("aac", 600_000_000_000)).build();
+        world::add(&mut world, 1, "interview.mp4", 0);
+        world::complete(&mut world, 1);
+        world::finish_probe(&mut world, 1, probe);
+
+        let create = commands::create_proxy(proxy_id(1), video_id(1), "prores-proxy");
+        world.apply(at_ms(0), create).reply.unwrap();
+        world.lead_files(at_ms(0));
+        world
+    }
+
+    /// The task of each job of the proxy, starting with its own.
+    fn tasks(catalog: &Catalog) -> Vec<Result<FileTask, Failure>> {
+        let file = catalog.jobs().find_map(|job| catalog.file_of_job(job));
+        let resources = Resources::with_x264(Budget::default());
+
+        let task = |job: &Job| {
+            let attempt = AttemptTask::to_run(catalog, job, &resources)?;
+            Ok(attempt.task.as_file().unwrap().clone())
+        };
+        catalog
+            .jobs_of_file(file.unwrap())
+            .map(|job| task(job))
+            .collect()
+    }
+
+    #[test]
+    fn the_pieces_and_the_join_of_a_file_have_one_specification() {
+        let world = with_long_proxy(FormatLevel::NEWEST);
+
+        let tasks: Vec<_> = tasks(&world.catalog)
+            .into_iter()
+            .map(Result::unwrap)
+            .collect();
+
+        let (join, pieces) = tasks.split_first().unwrap();
+        assert_eq!(join.step, Step::Join);
+        assert!(pieces.iter().all(|piece| piece.spec == join.spec));
+        let (audio, video): (Vec<_>, Vec<_>) = pieces.iter().partition(|it| it.step == Step::Audio);
+        assert_eq!(audio.len(), 1);
+        assert_eq!(
+            video.iter().map(|it| it.frames().len()).sum::<u64>(),
+            15_000
+        );
+    }
+
+    #[test]
+    fn beside_the_previous_release_a_file_becomes_one_job() {
+        let mut world = with_long_proxy(FormatLevel::PREVIOUS);
+        let refused = tasks(&world.catalog);
+        assert!(refused.len() > 2 && refused.iter().all(Result::is_err));
+
+        let catalog = &world.catalog;
+        let is_piece =
+            |job: &&std::sync::Arc<Job>| catalog.file_of_job(job).is_some() && job.join.is_none();
+        let (job, node) = (catalog.jobs().find(is_piece).unwrap().id, NodeId(1));
+        let assign = catalog::command::AssignJob::new(job, node, at_ms(15_000));
+        let fail = commands::fail_job(job, 1, node, refused[1].clone().unwrap_err());
+        for command in [catalog::Command::AssignJob(assign), fail] {
+            world.apply(at_ms(0), command).reply.unwrap();
+        }
+
+        let steps = tasks(&world.catalog)
+            .into_iter()
+            .map(|task| task.unwrap().step);
+        assert_eq!(steps.collect::<Vec<_>>(), [Step::Whole]);
+    }
+}
