@@ -349,6 +349,19 @@ class LibraryTest(unittest.TestCase):
         client.delete_link(link)
         self.assertNotIn(link.id, [it.id for it in client.list_links() if it.is_open])
 
+    def test_an_outdated_proxy_is_rendered_again_on_request(self) -> None:
+        old = client.wait(client.create_proxy(self.recut, "h264"))
+        client._http.change("PUT", f"/videos/{self.recut.id}/look", {"look": "s-log3"})
+        self.addCleanup(client.set_lut, self.recut, None)
+        self.assertTrue(client.wait(old).outdated)
+        with self.assertLogs("reelmesh", "WARNING") as logs:
+            before = client.download(old, "before.mp4").read_bytes()
+        self.assertIn("outdated", logs.output[0])
+
+        new = client.wait(client.create_proxy(self.recut, "h264"))
+        self.assertEqual((new.id, new.outdated), (old.id, False))
+        self.assertNotEqual(client.download(new, "after.mp4").read_bytes(), before)
+
     def test_subclips_at_original_quality_and_with_a_preset(self) -> None:
         subclip = client.wait(client.create_subclip(self.recut, 0, 10, render=True))
         self.assertEqual((subclip.original_quality, subclip.preset, subclip.format.warning), (True, None, None))

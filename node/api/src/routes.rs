@@ -35,9 +35,9 @@ use crate::editing::{
     stringout, subclip, timeline_import,
 };
 use crate::library::{
-    bins_and_tags, checksum_file, field_import, fields, folder, hidden_projects, original, probe,
-    project_folder, rating, safety, saved_search, sequence, subclip_list, thumbnail, trash,
-    trash_comments, trash_subclips, video, zip_download,
+    bins_and_tags, checksum_file, downloads, field_import, fields, folder, hidden_projects,
+    original, probe, project_folder, rating, safety, saved_search, sequence, subclip_list,
+    thumbnail, trash, trash_comments, trash_subclips, video,
 };
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, mp4, steering};
@@ -173,7 +173,8 @@ fn videos() -> Vec<Route> {
         route!(card_progress::get_card_progress, On(Card, Permission::Watch), Safe),
         route!(folder::of_card, On(Card, Permission::Watch), Safe),
         route!(card::remove, On(Card, Permission::Edit), Keyed),
-        route!(zip_download::of_card, On(Card, Permission::DownloadOriginal), Safe),
+        route!(downloads::list_card_downloads, On(Card, Permission::DownloadOriginal), Safe),
+        route!(downloads::of_card, On(Card, Permission::DownloadOriginal), Safe),
         route!(rerender::again, On(Video, Permission::Edit), Keyed),
         route!(audio_choice::set_audio_choice, On(Video, Permission::Edit), Keyed),
         route!(colour_transform::set_colour_transform, On(Video, Permission::Edit), Keyed),
@@ -183,8 +184,9 @@ fn videos() -> Vec<Route> {
         route!(grants::add_key, Machine, Keyed),
         route!(export::of_one, On(Video, Permission::Watch), Safe),
         route!(export::of_many, CheckedByHandler, Safe),
-        route!(zip_download::of_videos, CheckedByHandler, Safe).body_limit(zip_download::LIST_MAX_BYTES),
-        route!(zip_download::download_zip, CheckedByHandler, Safe).body_limit(zip_download::LIST_MAX_BYTES),
+        route!(downloads::list_downloads, CheckedByHandler, Safe).body_limit(downloads::LIST_MAX_BYTES),
+        route!(downloads::of_videos, CheckedByHandler, Safe).body_limit(downloads::LIST_MAX_BYTES),
+        route!(downloads::download_zip, CheckedByHandler, Safe).body_limit(downloads::LIST_MAX_BYTES),
         route!(events::follow, CheckedByHandler, Safe),
     ]
 }
@@ -202,6 +204,7 @@ fn sequences() -> Vec<Route> {
         route!(sequence::status::status, On(Video, Permission::Watch), Safe),
         route!(sequence::replaced::download, On(Video, Permission::DownloadOriginal), Safe),
         route!(sequence::frames::list, On(Video, Permission::Watch), Safe),
+        route!(downloads::frames::list_frame_downloads, On(Video, Permission::DownloadOriginal), Safe),
         route!(sequence::frames::download, On(Video, Permission::DownloadOriginal), Safe),
         route!(sequence::inspect::image, On(Video, Permission::DownloadOriginal), Safe),
     ]
@@ -302,6 +305,8 @@ fn proxies() -> Vec<Route> {
         route!(preset::list, Account, Safe),
         route!(preset::save, Admin, Keyed),
         route!(preset::remove, Admin, Keyed),
+        route!(preset::estimate_preset, Admin, Safe),
+        route!(colour_transform::estimate_look, On(Video, Permission::Edit), Safe),
         route!(colour_transform::lut, Account, Safe),
         route!(preset::remove_lut, Admin, Keyed),
         route!(preset::rename_lut, Admin, Keyed),
@@ -314,6 +319,7 @@ fn proxies() -> Vec<Route> {
         route!(proxy_rule::create, CheckedByHandler, Keyed),
         route!(proxy_rule::estimate, CheckedByHandler, Safe),
         route!(proxy_rule::change, CheckedByHandler, Keyed),
+        route!(proxy_rule::estimate_rule_change, CheckedByHandler, Safe),
         route!(proxy_rule::remove, CheckedByHandler, Keyed),
     ]
 }

@@ -444,7 +444,7 @@ class Client:
         original_quality: bool = False,
         preset: str | None = None,
     ) -> Subclip:
-        """Starts rendering its file. `mode`, `original_quality` or `preset` changes the subclip's format first."""
+        """Renders its file, unless that is current. `mode`, `original_quality` or `preset` changes the format first."""
         if change := _quality(mode, original_quality, preset):
             self._http.change("PATCH", _route(subclip, Subclip), change)
         return _subclip(self._http.change("POST", f"{_route(subclip, Subclip)}/render"))

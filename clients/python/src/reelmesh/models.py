@@ -135,6 +135,11 @@ class Output(Model):
         data = self.data.get("format")
         return OutputFormat.parse(data) if data else None
 
+    @property
+    def outdated(self) -> bool:
+        """Whether a new render would give another file. `data["changed_inputs"]` says why."""
+        return bool(self.data.get("outdated"))
+
 
 @dataclass(frozen=True)
 class Subclip(Output):

@@ -4,6 +4,8 @@ use protocol::grade::Cdl;
 use protocol::id::VideoId;
 use serde::{Deserialize, Serialize};
 
+use crate::editing::file::Impact;
+
 /// The result of importing a file with grades.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -12,6 +14,8 @@ pub struct GradeImport {
     pub grades: Vec<ImportedGrade>,
     /// Number of videos that got a different grade, or that would in a dry run.
     pub changed_videos: u64,
+    /// The rendered files that the new grades affect.
+    pub files: Impact,
 }
 
 /// One grade of a file, and the videos that it matches.

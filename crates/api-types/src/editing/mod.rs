@@ -2,6 +2,7 @@
 
 pub mod audio_sync;
 pub mod colour_transform;
+pub mod file;
 pub mod format;
 pub mod grade;
 pub mod marker_import;

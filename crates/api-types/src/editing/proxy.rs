@@ -1,24 +1,13 @@
 //! Pure: HTTP bodies for edit proxies, their presets and the relink check.
 
+use protocol::grade::Cdl;
 use protocol::id::{ProxyId, VideoId};
 use protocol::media::Resolution;
 use protocol::preset::{BurnIn, EditCodec, Overlays};
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::editing::format::OutputFormat;
-use crate::library::video::VideoError;
-
-/// Status of an edit proxy; it can be downloaded when `ready`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub enum ProxyStatus {
-    Queued,
-    Rendering,
-    Ready,
-    Failed,
-}
+use crate::editing::file::FileState;
 
 /// An edit proxy: a smaller file that an NLE can relink to the original, or a review file.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -33,34 +22,22 @@ pub struct Proxy {
     pub codec: EditCodec,
     /// Whether downloading the file needs the permission to download originals, as a master does.
     pub needs_original_permission: bool,
-    /// The file's format beside the original's; `null` if the video hasn't been analysed.
-    pub format: Option<OutputFormat>,
     /// Frame size as stored in the file; `null` if unknown.
     pub resolution: Option<Resolution>,
     pub burn_in: BurnIn,
-    pub status: ProxyStatus,
-    /// Progress of rendering, 0 to 1000.
-    pub progress_permille: u16,
-    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
-    #[serde(default)]
-    pub waiting_because: Vec<String>,
+    /// The name of the LUT that is baked into the file; `null` if there is none, or if an earlier
+    /// release rendered the file.
+    pub lut_name: Option<String>,
+    /// The grade that is baked into the file; `null` in the same cases.
+    pub grade: Option<Cdl>,
     /// The file name that NLEs expect: the original's name with the extension `.mov`, or `.mp4`
     /// for a review file.
     pub filename: String,
-    /// `null` until it is ready.
-    pub size_bytes: Option<u64>,
     pub created_at: Timestamp,
-    /// Why rendering failed; `null` if it did not fail.
-    pub error: Option<VideoError>,
     /// Whether the file starts with a slate, which makes it one frame longer than the original.
     pub slate: bool,
-    /// Whether a value in its burn-ins or slate, such as a field, has changed since it was
-    /// requested. Request the proxy again to get a current one.
-    pub outdated: bool,
-    /// The lost or damaged frames that the file contains, why it may lack something that its
-    /// preset asks for, and the `warning` of its `format`, in full sentences.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    #[serde(flatten)]
+    pub file: FileState,
 }
 
 /// The edit proxy to create.

@@ -5,9 +5,8 @@ use protocol::media::{FrameRate, Resolution};
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::editing::format::OutputFormat;
-use crate::editing::subclip::SubclipStatus;
-use crate::library::video::{Thumbnail, VideoError};
+use crate::editing::file::FileState;
+use crate::library::video::Thumbnail;
 
 /// The `audio_track` of an item that plays its video's default audio.
 pub const DEFAULT_AUDIO: &str = "default";
@@ -47,21 +46,9 @@ pub struct Stringout {
     pub revision: String,
     /// The posters of the first item's video.
     pub thumbnails: Vec<Thumbnail>,
-    /// The status of the file with the current items; `virtual` if none was requested.
-    pub status: SubclipStatus,
-    /// The file's format beside that of the source which loses the most; `null` without a video
-    /// item, and in lists of string-outs.
-    pub format: Option<OutputFormat>,
-    /// Progress of rendering the file, 0 to 1000.
-    pub progress_permille: u16,
-    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
-    #[serde(default)]
-    pub waiting_because: Vec<String>,
-    /// Why rendering failed; `null` if it did not fail.
-    pub error: Option<VideoError>,
-    /// The lost or damaged frames that its items contain, in full sentences.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    /// The file with the current items. Its format is compared with the source that loses the most.
+    #[serde(flatten)]
+    pub file: FileState,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     /// When it was moved to the trash; `null` if it isn't there.

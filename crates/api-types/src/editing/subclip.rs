@@ -7,21 +7,7 @@ use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::editing::colour_transform::ColourTransform;
-use crate::editing::format::OutputFormat;
-use crate::library::video::VideoError;
-
-/// Status of a subclip. A `virtual` one plays from the segments of its video and has no file. The
-/// other values are the status of its file, which can be downloaded when `ready`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ClipStatus))]
-pub enum SubclipStatus {
-    Virtual,
-    Queued,
-    Rendering,
-    Ready,
-    Failed,
-}
+use crate::editing::file::FileState;
 
 /// A subclip: a range of frames of a video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -42,15 +28,6 @@ pub struct Subclip {
     pub preset: Option<String>,
     /// A sentence that describes how the file's video track is produced.
     pub made_by: String,
-    /// The file's format beside the original's; `null` for an audio-only file, and if the video
-    /// doesn't support the mode.
-    pub format: Option<OutputFormat>,
-    pub status: SubclipStatus,
-    /// Progress of rendering the file, 0 to 1000.
-    pub progress_permille: u16,
-    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
-    #[serde(default)]
-    pub waiting_because: Vec<String>,
     /// First frame, counted from 0 at the start of the source.
     pub in_frame: u64,
     /// First frame after the subclip.
@@ -70,15 +47,9 @@ pub struct Subclip {
     /// can include frames before the in point: `EXT-X-START` marks the exact start, and the player
     /// must stop after `duration_frames`.
     pub hls_url: Option<String>,
-    /// Size of the file; `null` until it is ready.
-    pub size_bytes: Option<u64>,
     pub created_at: Timestamp,
-    /// Why rendering the file failed; `null` if it did not fail.
-    pub error: Option<VideoError>,
-    /// The lost or damaged frames that it contains, in full sentences. Once a file is requested,
-    /// also the `warning` of its `format`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    #[serde(flatten)]
+    pub file: FileState,
 }
 
 /// A subclip in the list of all subclips. The other fields are those of its video.

@@ -18,7 +18,7 @@ use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::editing::colour_transform::{ColourTransform, SourceColour};
-use crate::editing::proxy::ProxyStatus;
+use crate::editing::file::FileStatus;
 use crate::editing::subclip::Subclip;
 use crate::library::sequence::Sequence;
 use crate::playback::audio_choice::AudioSelection;
@@ -158,7 +158,7 @@ pub struct Video {
     pub description: String,
     /// The overall status of its proxies: the first of `rendering`, `queued`, `failed` and `ready`
     /// that one of them has; `null` if it has none.
-    pub proxy_status: Option<ProxyStatus>,
+    pub proxy_status: Option<FileStatus>,
     /// Only in the results of a search with `q`: up to three matching texts, best first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub matches: Vec<SearchMatch>,
@@ -469,31 +469,3 @@ pub struct FieldValues {
 pub struct HiddenProjects {
     pub count: u64,
 }
-
-/// The number and total size of the files that an archive would contain.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ArchiveSummary {
-    /// Number of videos that have a file in the archive.
-    pub files: u64,
-    /// Number of further files of spanned recordings.
-    pub parts: u64,
-    pub size_bytes: u64,
-    /// Names of the videos that are left out because their original can't be read.
-    pub unavailable: Vec<String>,
-    /// All files that the archive lacks, including unfinished uploads and proxies.
-    #[serde(default)]
-    pub missing: Vec<MissingFile>,
-}
-
-/// A file that was requested, but is not in the archive.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct MissingFile {
-    pub name: String,
-    /// A full sentence.
-    pub reason: String,
-}
-
-/// Response header of a ZIP archive that lacks files. Its value is their number.
-pub const MISSING_FILES_HEADER: &str = "reelmesh-missing-files";

@@ -474,6 +474,8 @@ pub struct ReviewFile {
     pub name: String,
     pub size_bytes: u64,
     pub url: String,
+    /// Whether the file was rendered before a change to the video, such as a new LUT.
+    pub outdated: bool,
 }
 
 /// A comment on a frame or a range of frames, as guests see it.

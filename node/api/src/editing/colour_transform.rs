@@ -1,6 +1,7 @@
 //! Sets the colour transform for log footage, and serves LUTs as files.
 
 use api_types::editing::colour_transform::{self as body, ChosenFor, ColourTransformChange};
+use api_types::editing::file::Impact;
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
@@ -17,6 +18,7 @@ use protocol::id::VideoId;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 use serde::Deserialize;
 
+use super::impact;
 use crate::error::Error;
 use crate::library::original;
 use crate::server::extract::{Id, Json, Query};
@@ -28,7 +30,7 @@ const OFF: &str = "off";
 ///
 /// By default, log footage is displayed with the LUT for its log curve, if the file identifies the
 /// curve. The setting applies to all viewers. A setting for the video overrides one for its camera,
-/// which overrides one for its project. Nothing is re-rendered.
+/// which overrides one for its project. Rendered files with the previous LUT become outdated.
 #[utoipa::path(put, path = "/api/v1/videos/{id}/look", operation_id = "choose_look", tag = "videos",
     params(("id" = VideoId, Path)), request_body = ColourTransformChange,
     responses((status = 200, body = Option<body::ColourTransform>), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -38,6 +40,29 @@ pub(crate) async fn set_colour_transform(
     Id(video): Id<VideoId>,
     Json(change): Json<ColourTransformChange>,
 ) -> Result<Json<Option<body::ColourTransform>>, Error> {
+    let command = command(&api, video, &change)?;
+    api.catalog.propose(caller, command).await?;
+    let shown = api
+        .catalog
+        .read(|catalog| shown(catalog, catalog.video(video)?));
+    Ok(Json(shown))
+}
+
+/// Count the rendered files that setting a colour transform would make outdated
+#[utoipa::path(post, path = "/api/v1/videos/{id}/look/estimate", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = ColourTransformChange,
+    responses((status = 200, body = Impact), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn estimate_look(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(change): Json<ColourTransformChange>,
+) -> Result<Json<Impact>, Error> {
+    let command = command(&api, video, &change)?;
+    impact::of(&api, caller, vec![command]).await.map(Json)
+}
+
+fn command(api: &Api, video: VideoId, change: &ColourTransformChange) -> Result<Command, Error> {
     let transform = change.colour_transform.as_deref().map(read).transpose()?;
     let of = api.catalog.read(|catalog| {
         let found = catalog.video(video);
@@ -51,15 +76,10 @@ pub(crate) async fn set_colour_transform(
             }),
         }
     })?;
-    let command = Command::SetColourTransform(SetColourTransform {
+    Ok(Command::SetColourTransform(SetColourTransform {
         of,
         colour_transform: transform,
-    });
-    api.catalog.propose(caller, command).await?;
-    let shown = api
-        .catalog
-        .read(|catalog| shown(catalog, catalog.video(video)?));
-    Ok(Json(shown))
+    }))
 }
 
 fn read(text: &str) -> Result<ColourTransform, Error> {

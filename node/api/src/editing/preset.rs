@@ -1,5 +1,6 @@
 //! Serves `/api/v1/presets` and `/api/v1/luts`: edit proxy presets and their LUTs.
 
+use api_types::editing::file::Impact;
 use api_types::editing::proxy::{Lut, LutChange, Preset, PresetChange, Presets};
 use api_types::problem::Problem;
 use axum::extract::State;
@@ -18,6 +19,7 @@ use protocol::preset::{self, LUT_SIZE_MAX, Overlays};
 use protocol::transcript::name::parse_language;
 use serde::Deserialize;
 
+use super::impact;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
@@ -60,13 +62,41 @@ pub(crate) async fn save(
     Id(name): Id<String>,
     Json(change): Json<PresetChange>,
 ) -> Result<Json<Preset>, Error> {
+    let command = command(&api, &name, change)?;
+    api.catalog.propose(caller, command).await?;
+    let saved = api.catalog.read(|catalog| {
+        let saved = catalog.preset(&name);
+        saved.map(|saved| shown(catalog, &saved))
+    });
+    let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
+    Ok(Json(saved))
+}
+
+/// Count the rendered files that saving a preset would replace
+#[utoipa::path(post, path = "/api/v1/presets/{name}/estimate", tag = "presets",
+    params(("name" = String, Path)), request_body = PresetChange,
+    responses(
+        (status = 200, body = Impact),
+        (status = 409, body = Problem, description = "The preset is built in"),
+        (status = 422, body = Problem)))]
+pub(crate) async fn estimate_preset(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(name): Id<String>,
+    Json(change): Json<PresetChange>,
+) -> Result<Json<Impact>, Error> {
+    let command = command(&api, &name, change)?;
+    impact::of(&api, caller, vec![command]).await.map(Json)
+}
+
+fn command(api: &Api, name: &str, change: PresetChange) -> Result<Command, Error> {
     let lut = match &change.lut {
         Some(text) => Some(lut_hash(text)?),
         None => None,
     };
     let png = change.logo_png.as_deref().map(logo_file).transpose()?;
     let mut overlays = change.overlays.unwrap_or_else(|| {
-        let known = api.catalog.read(|catalog| catalog.preset(&name));
+        let known = api.catalog.read(|catalog| catalog.preset(name));
         let known = known.and_then(|known| known.overlays);
         known.map(|overlays| *overlays).unwrap_or_default()
     });
@@ -82,7 +112,7 @@ pub(crate) async fn save(
     }
     let overlays = (overlays != Overlays::default()).then(|| Box::new(overlays));
     let preset = preset::Preset {
-        name: name.clone(),
+        name: name.to_owned(),
         version: 0,
         codec: change.codec,
         lines: change.lines.unwrap_or_else(|| change.codec.default_lines()),
@@ -97,13 +127,7 @@ pub(crate) async fn save(
         Some(png) => ProxyCommand::SavePresetWithLogo(preset, png),
         None => ProxyCommand::SavePreset { preset },
     };
-    api.catalog.propose(caller, Command::Proxy(command)).await?;
-    let saved = api.catalog.read(|catalog| {
-        let saved = catalog.preset(&name);
-        saved.map(|saved| shown(catalog, &saved))
-    });
-    let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
-    Ok(Json(saved))
+    Ok(Command::Proxy(command))
 }
 
 fn logo_file(base64: &str) -> Result<Vec<u8>, Error> {

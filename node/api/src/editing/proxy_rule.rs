@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api_types::Page;
+use api_types::editing::file::Impact;
 use api_types::editing::proxy_rule::{NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate};
 use api_types::problem::Problem;
 use axum::extract::State;
@@ -13,7 +14,7 @@ use catalog::{Catalog, Command};
 use protocol::id::{ProjectId, RuleId};
 use protocol::preset::Preset;
 
-use super::proxy;
+use super::{impact, proxy};
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
@@ -186,8 +187,33 @@ pub(crate) async fn change(
     Id(id): Id<RuleId>,
     Json(change): Json<ProxyRuleChange>,
 ) -> Result<Json<ProxyRule>, Error> {
+    propose(&api, caller, changed(&api, &access, id, change)?).await?;
+    one(&api, &access, id)
+}
+
+/// Count the edit proxies that changing a rule would replace
+#[utoipa::path(post, path = "/api/v1/rules/{id}/estimate", tag = "rules",
+    params(("id" = RuleId, Path)), request_body = ProxyRuleChange,
+    responses((status = 200, body = Impact), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn estimate_rule_change(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<RuleId>,
+    Json(change): Json<ProxyRuleChange>,
+) -> Result<Json<Impact>, Error> {
+    let command = Command::Rule(changed(&api, &access, id, change)?);
+    impact::of(&api, caller, vec![command]).await.map(Json)
+}
+
+fn changed(
+    api: &Api,
+    access: &Access,
+    id: RuleId,
+    change: ProxyRuleChange,
+) -> Result<RuleCommand, Error> {
     let put = api.catalog.read(|catalog| {
-        let rule = known(catalog, &access, id)?;
+        let rule = known(catalog, access, id)?;
         let has_new_filter = change.filter.is_some();
         let new = NewProxyRule {
             name: change.name.unwrap_or(rule.name),
@@ -197,7 +223,7 @@ pub(crate) async fn change(
             past: change.past.unwrap_or_else(|| rule.since.is_none()),
             priority: change.priority.unwrap_or(rule.priority),
         };
-        let preset = preset_of(catalog, &access, &new)?;
+        let preset = preset_of(catalog, access, &new)?;
         // Only validate a new filter, so that a rule whose bin was deleted can still be disabled.
         if has_new_filter {
             check_filter(catalog, &new)?;
@@ -213,8 +239,7 @@ pub(crate) async fn change(
             priority: new.priority,
         })
     })?;
-    propose(&api, caller, RuleCommand::Put(Box::new(put))).await?;
-    one(&api, &access, id)
+    Ok(RuleCommand::Put(Box::new(put)))
 }
 
 /// Delete an edit proxy rule

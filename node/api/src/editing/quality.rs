@@ -5,17 +5,19 @@ use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::access::users::Permission;
 use catalog::command::{ChangeSubclip, SetSubclipQuality};
-use catalog::editing::subclip::{Status, Subclip};
+use catalog::editing::file::Status;
+use catalog::editing::subclip::Subclip;
 use catalog::library::video::Video;
 use catalog::rejection::Reason;
 use catalog::{Catalog, Command, Rejection};
+use protocol::file::{CopyMode, Output};
 use protocol::id::{SubclipId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::format::Format;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
 use serde::Deserialize;
-use worker::jobs::subclip::method;
+use worker::jobs::file::method::predict;
 
 use super::source::Source;
 use crate::access::permissions::Access;
@@ -280,14 +282,15 @@ fn subclip_choice(
             body.format = probe.and_then(|probe| match video.sequence() {
                 Some(_) => view::format::of_original(video),
                 None => {
-                    view::format::of_subclip(catalog, video, None, method::original(probe, frames))
+                    let method = predict(probe, frames, &Output::Copy(CopyMode::Original));
+                    view::format::of_subclip(catalog, video, None, method)
                 }
             });
         }
         Choice::Mode(mode) => {
             body.mode = Some(*mode);
             body.format = probe.and_then(|probe| {
-                let method = method::by_mode(probe, frames, *mode);
+                let method = predict(probe, frames, &Output::of_mode(*mode));
                 view::format::of_subclip(catalog, video, Some(*mode), method)
             });
         }

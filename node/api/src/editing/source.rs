@@ -7,12 +7,12 @@
 )]
 
 use catalog::{Catalog, limits};
+use protocol::file::Output;
 use protocol::id::VideoId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::sequence::{FrameNumber, NumberRange};
 use protocol::subclip::{Clock, Mode};
-use worker::jobs::subclip::pipeline::offered;
 
 use super::error::EditError;
 
@@ -78,7 +78,7 @@ impl Source {
 
     /// Checks that subclips of this video can be rendered in `mode`.
     pub(crate) fn check_mode(&self, mode: Mode) -> Result<(), EditError> {
-        offered(mode, &self.probe).map_err(|reason| {
+        worker::jobs::file::check(&self.probe, &Output::of_mode(mode)).map_err(|reason| {
             EditError::invalid(
                 "mode_not_offered",
                 format!("This video's subclips cannot be rendered in `{mode}` mode: {reason}."),

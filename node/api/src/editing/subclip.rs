@@ -1,7 +1,5 @@
 //! Serves `/api/v1/clips` and `/api/v1/videos/{id}/clips`: subclips.
 
-use std::sync::Arc;
-
 use api_types::editing::subclip::{NewSubclip, Subclip, SubclipChange};
 use api_types::problem::Problem;
 use axum::extract::State;
@@ -10,31 +8,28 @@ use axum::response::Response;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::{ChangeSubclip, CreateSubclip};
+use catalog::editing::file::Reference;
 use catalog::expectation::Subject;
-use node_storage::origin::key_of;
 use protocol::id::{SubclipId, VideoId};
-use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::name::portable_name;
 
-use super::pull;
+use super::file::RenderedFile;
 use super::quality::{Choice, check_file, check_trim};
 use super::source::checked_name;
 pub(crate) use super::source::{Point, Source};
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::library::original;
+use crate::library::downloads::{frames, zip};
 use crate::render::stalled;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
-use crate::server::immutable;
 use crate::server::wait::{self, Held, Wait};
 use crate::state::Api;
 use crate::transcript::quote;
 use crate::view;
-use media::hls::manifest;
-use media::hls::names;
+use crate::view::file::Files;
 
 /// Create a subclip
 #[utoipa::path(post, path = "/api/v1/videos/{id}/clips", tag = "clips",
@@ -107,7 +102,7 @@ pub(crate) async fn mark(
     api.catalog.propose_all(caller, commands).await?;
 
     let mut subclip = shown(&api, id)?;
-    subclip.warnings.extend(warning);
+    subclip.file.warnings.extend(warning);
     Ok((StatusCode::CREATED, Json(subclip)))
 }
 
@@ -122,7 +117,7 @@ pub(crate) async fn one(
     Id(id): Id<SubclipId>,
     Query(wait): Query<Wait>,
 ) -> Result<Held<Subclip>, Error> {
-    let hold = wait.hold(&api, wait::Subject::Subclip(id))?;
+    let hold = wait.hold(&api, wait::Subject::File(Reference::Subclip(id)))?;
     Ok((hold, Json(shown(&api, id)?)))
 }
 
@@ -224,7 +219,7 @@ pub(crate) async fn remove(
 /// Render a subclip to a file
 ///
 /// A subclip that was saved without a format gets the original's quality. If you can't download
-/// originals, it is encoded instead, and `warnings` says so.
+/// originals, it is encoded instead, and `warnings` says so. An `outdated` file is rendered again.
 #[utoipa::path(post, path = "/api/v1/clips/{id}/render", tag = "clips",
     params(("id" = SubclipId, Path)),
     responses(
@@ -257,7 +252,7 @@ pub(crate) async fn render(
     api.catalog.propose_all(caller, commands).await?;
 
     let mut subclip = shown(&api, id)?;
-    subclip.warnings.extend(warning);
+    subclip.file.warnings.extend(warning);
     Ok((StatusCode::ACCEPTED, Json(subclip)))
 }
 
@@ -268,7 +263,7 @@ pub(crate) async fn render(
 #[utoipa::path(get, path = "/api/v1/clips/{id}/download", tag = "clips",
     params(("id" = SubclipId, Path), ("range" = Option<String>, Header, description = "A single byte range")),
     responses(
-        (status = 200, content_type = "video/mp4"),
+        (status = 200, content_type = "video/mp4", headers(("Reelmesh-Outdated" = String, description = "Only for an outdated file: its `changed_inputs`, separated by commas"))),
         (status = 206, content_type = "video/mp4"),
         (status = 404, body = Problem),
         (status = 409, body = Problem),
@@ -280,66 +275,28 @@ pub(crate) async fn download(
     Id(id): Id<SubclipId>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    let (subclip, is_original, is_frames) = api.catalog.read(|catalog| {
+    let (subclip, is_original, generation) = api.catalog.read(|catalog| {
         let subclip = catalog
             .subclip(id)
             .ok_or_else(|| Error::subclip_not_found(id))?;
         check_file(catalog, &access, subclip)?;
+        let generation = if catalog.is_original_frames(subclip) {
+            None
+        } else {
+            Some(Files::of_subclip(catalog, subclip).download()?)
+        };
         let is_original = catalog.counts_as_original(subclip);
-        let is_frames = catalog.is_original_frames(subclip);
-        Ok::<_, Error>((Arc::clone(subclip), is_original, is_frames))
+        Ok::<_, Error>((subclip.clone(), is_original, generation))
     })?;
-    if is_frames {
+
+    let Some(generation) = generation else {
         let folder = portable_name(&subclip.name);
-        let frames = pull::progress::frames_of(&api, subclip.video, subclip.frames, &folder);
-        let (_, frames) = frames.await?;
-        return pull::zip::send(&api, caller, &subclip.name, frames, None).await;
-    }
-
-    let response = send(&api, &subclip, Recipient::User, &headers).await?;
-    if is_original && response.status().is_success() {
-        original::record_download(&api, caller, subclip.video, &headers).await?;
-    }
-    Ok(response)
-}
-
-/// Responds with the file of `subclip`. The caller has checked the permission for that record.
-pub(crate) async fn send(
-    api: &Api,
-    subclip: &catalog::editing::subclip::Subclip,
-    recipient: Recipient,
-    headers: &HeaderMap,
-) -> Result<Response, Error> {
-    let generation = api.catalog.read(|catalog| {
-        let generation = subclip.rendered.and_then(|id| catalog.generation(id));
-        let status = || catalog.status_of_subclip(subclip);
-        let generation = generation.cloned();
-        generation.ok_or_else(|| Error::subclip_not_rendered(subclip.id, status()))
-    })?;
-
-    let key = key_of(&generation, &names::unit_manifest(Unit::Subclip));
-    let bytes = api.edge.get(&key).await?;
-    let manifest = manifest::parse(Unit::Subclip, &bytes)
-        .map_err(|error| Error::internal("read the subclip's manifest", &error))?;
-    let file = manifest.subclip.ok_or_else(Error::object_not_found)?;
-
-    let key = key_of(&generation, &file.name);
-    let (_, ending) = file.name.rsplit_once('.').unwrap_or_default();
-    let name = format!("{}.{ending}", subclip.name);
-    match recipient {
-        Recipient::User => immutable::file(api, headers, &key, &file, &name).await,
-        Recipient::Guest => {
-            immutable::redacted_file(api, headers, &key, &file, &name, manifest.private).await
-        }
-    }
-}
-
-/// Who downloads a subclip's file.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Recipient {
-    User,
-    /// Gets a copy without the camera's metadata and data tracks, which can have a location.
-    Guest,
+        let (_, frames) = frames::of_range(&api, subclip.video, subclip.frames, &folder).await?;
+        return zip::send(&api, caller, &subclip.name, frames.into()).await;
+    };
+    let mut file = RenderedFile::open(&api, &generation).await?;
+    file.counts_as_original = is_original;
+    file.download(&api, caller, &subclip.name, &headers).await
 }
 
 pub(crate) fn shown(api: &Api, id: SubclipId) -> Result<Subclip, Error> {
@@ -348,12 +305,10 @@ pub(crate) fn shown(api: &Api, id: SubclipId) -> Result<Subclip, Error> {
         let subclip = catalog.subclip(id)?;
         Some((view::subclip(catalog, &figures, subclip), subclip.rendering))
     });
-    let (subclip, rendering) = found.ok_or_else(|| Error::subclip_not_found(id))?;
+    let (mut subclip, rendering) = found.ok_or_else(|| Error::subclip_not_found(id))?;
 
-    Ok(Subclip {
-        waiting_because: stalled::explain_files(api, rendering.as_slice()),
-        ..subclip
-    })
+    subclip.file.waiting_because = stalled::explain_files(api, rendering.as_slice());
+    Ok(subclip)
 }
 
 impl Source {

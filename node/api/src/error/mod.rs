@@ -6,11 +6,12 @@ pub(crate) mod extractor_errors;
 mod from;
 mod totp;
 
+use api_types::editing::file::FileStatus;
 use api_types::problem::Problem;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::users::Permission;
-use catalog::editing::subclip;
+use catalog::editing::file::Reference;
 use node_auth::signed_url::grant;
 use node_storage::blob;
 use protocol::id::{
@@ -197,22 +198,24 @@ impl Error {
         Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail)
     }
 
-    pub(super) fn subclip_not_rendered(id: SubclipId, status: subclip::Status) -> Self {
-        let path = format!("/api/v1/clips/{id}");
-        let detail = match status {
-            subclip::Status::Queued | subclip::Status::Rendering => {
-                format!("Subclip {id} is still rendering. Wait for it with GET {path}?wait=60.")
-            }
-            subclip::Status::Failed => {
-                format!("Subclip {id} failed to render. GET {path} returns the error.")
-            }
-            subclip::Status::Virtual | subclip::Status::Ready => {
-                format!(
-                    "Subclip {id} has not been rendered yet. Render it with POST {path}/render."
-                )
-            }
+    /// A subclip or a proxy has no file to download.
+    pub(super) fn not_rendered(reference: Reference, status: FileStatus) -> Self {
+        let (code, name, path) = match reference {
+            Reference::Subclip(id) => ("clip_not_rendered", "subclip", format!("clips/{id}")),
+            Reference::Proxy(id) => ("proxy_not_ready", "proxy", format!("proxies/{id}")),
         };
-        Self::new(StatusCode::CONFLICT, "clip_not_rendered", detail)
+        let detail = match status {
+            FileStatus::Queued | FileStatus::Rendering => format!(
+                "The {name} is still rendering. Wait for it with GET /api/v1/{path}?wait=60."
+            ),
+            FileStatus::Failed => {
+                format!("The {name} failed to render. GET /api/v1/{path} returns the error.")
+            }
+            FileStatus::Virtual | FileStatus::Ready => format!(
+                "The {name} has not been rendered yet. Render it with POST /api/v1/{path}/render."
+            ),
+        };
+        Self::new(StatusCode::CONFLICT, code, detail)
     }
 
     pub(super) fn pulled_file_not_found() -> Self {
@@ -226,16 +229,6 @@ impl Error {
             "proxy_not_found",
             format!("Edit proxy {id} was not found."),
         )
-    }
-
-    pub(super) fn proxy_not_ready(id: ProxyId, has_failed: bool) -> Self {
-        let path = format!("/api/v1/proxies/{id}");
-        let detail = if has_failed {
-            format!("Edit proxy {id} failed to render. GET {path} returns the error.")
-        } else {
-            format!("Edit proxy {id} is not ready yet. Wait for it with GET {path}?wait=60.")
-        };
-        Self::new(StatusCode::CONFLICT, "proxy_not_ready", detail)
     }
 
     /// There are no files to put in an archive.

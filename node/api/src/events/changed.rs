@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use catalog::editing::file::Reference;
 use catalog::notify::mail::Notice;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind, State as JobState};
@@ -155,8 +156,16 @@ impl Changed {
         let is_running = matches!(job.state, JobState::Running { .. });
         self.stringouts |= !is_running && catalog.recipe_of_job(job).is_some();
         self.videos.insert(job.video);
-        self.subclips.extend(subclip_of(catalog, job));
-        self.proxies.extend(proxy_of(catalog, job));
+
+        let Kind::Unit { generation, .. } = job.kind else {
+            return;
+        };
+        for reference in catalog.references_to(generation) {
+            match reference {
+                Reference::Subclip(id) => self.subclips.insert(id),
+                Reference::Proxy(id) => self.proxies.insert(id),
+            };
+        }
     }
 
     /// Records the periodic report of nodes and pools. If a node's availability differs from `known`,
@@ -235,25 +244,6 @@ fn availability(api: &Api) -> Vec<Availability> {
         .filter(|(id, report)| !id.is_pool_worker() && now.since(report.at) <= DOWN_AFTER)
         .map(|(id, report)| (*id, report.rest.is_some(), report.publish_problem.is_some()))
         .collect()
-}
-
-/// The subclip that `job` renders, if any.
-fn subclip_of(catalog: &Catalog, job: &Job) -> Option<SubclipId> {
-    let Kind::Unit { generation, .. } = job.kind else {
-        return None;
-    };
-    catalog
-        .subclip_of_generation(generation)
-        .map(|subclip| subclip.id)
-}
-
-/// The edit proxy that `job` renders, if any.
-fn proxy_of(catalog: &Catalog, job: &Job) -> Option<ProxyId> {
-    let Kind::Unit { generation, .. } = job.kind else {
-        return None;
-    };
-    let proxy = catalog.proxy_of_generation(generation);
-    proxy.map(|proxy| proxy.id)
 }
 
 #[cfg(test)]

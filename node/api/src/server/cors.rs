@@ -33,7 +33,9 @@ pub(crate) async fn allow(State(names): State<Names>, request: Request, next: Ne
     headers.append(header::VARY, HeaderValue::from_static("Origin"));
     headers.insert(
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
-        HeaderValue::from_static("Content-Disposition, Reelmesh-Pending, Reelmesh-Remarks"),
+        HeaderValue::from_static(
+            "Content-Disposition, Reelmesh-Outdated, Reelmesh-Pending, Reelmesh-Remarks",
+        ),
     );
     if is_preflight {
         allow_changes(headers);

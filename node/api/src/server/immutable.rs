@@ -8,8 +8,6 @@ use axum::response::{IntoResponse, Response};
 
 use api_types::CHECKSUM_HEADER;
 use bytes::Bytes;
-use container::redact::Redactor;
-use futures::TryStreamExt as _;
 use headers::{ContentRange, HeaderMapExt as _};
 use protocol::id::BlobHash;
 use protocol::media::manifest::Object;
@@ -22,6 +20,9 @@ use media::hls::names::Kind;
 
 /// `Cache-Control` value for content that never changes under its URL.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
+
+/// `Cache-Control` value for a URL that can refer to a different file later.
+pub(crate) const REVALIDATE: &str = "private, no-cache";
 
 /// Metadata of the object to serve.
 #[derive(Debug)]
@@ -105,62 +106,30 @@ pub(crate) async fn file(
     file: &Object,
     filename: &str,
 ) -> Result<Response, Error> {
-    download(api, headers, key, file, filename, None).await
-}
-
-/// Like [`file`], for an MP4 or MOV file that a guest gets without the camera's metadata.
-pub(crate) async fn redacted_file(
-    api: &Api,
-    headers: &HeaderMap,
-    key: &str,
-    file: &Object,
-    filename: &str,
-    private: Vec<Range<u64>>,
-) -> Result<Response, Error> {
-    download(api, headers, key, file, filename, Some(private)).await
-}
-
-async fn download(
-    api: &Api,
-    headers: &HeaderMap,
-    key: &str,
-    file: &Object,
-    filename: &str,
-    private: Option<Vec<Range<u64>>>,
-) -> Result<Response, Error> {
-    let kind = Kind::of(&file.name).unwrap_or(Kind::Init).content_type();
-    let is_whole = private.is_none();
-    let variant = if is_whole { "" } else { "-redacted" };
-    let etag = format!("\"{}{variant}\"", file.blake3.short());
     let meta = Meta {
         size_bytes: file.size_bytes,
-        content_type: kind,
-        // The same URL can refer to a different file later.
-        cache_control: "private, no-cache",
-        etag: &etag,
+        content_type: Kind::of(&file.name).unwrap_or(Kind::Init).content_type(),
+        cache_control: REVALIDATE,
+        etag: &format!("\"{}\"", file.blake3.short()),
     };
-    let mut response = match answer(headers, &meta) {
+    let (mut response, range) = match answer(headers, &meta) {
         Answer::Ready(response) => return Ok(response),
-        Answer::Body(mut response, range) => {
-            *response.body_mut() = if let Some(private) = private {
-                let mut redactor = Redactor::new(private, range.start);
-                let blocks = api.edge.stream(key, redactor.position()..range.end).await?;
-                Body::from_stream(blocks.map_ok(move |block| redactor.redact(block.into())))
-            } else {
-                Body::from_stream(api.edge.stream(key, range).await?)
-            };
-            response
-        }
+        Answer::Body(response, range) => (response, range),
     };
-    let disposition = original::attachment(filename);
-    let disposition = HeaderValue::from_str(&disposition).expect("both names are visible ASCII");
+
+    *response.body_mut() = Body::from_stream(api.edge.stream(key, range).await?);
+    set_filename(&mut response, filename);
+    set_checksum(&mut response, file.blake3);
+    Ok(response)
+}
+
+/// Makes a browser save the response as `filename`.
+pub(crate) fn set_filename(response: &mut Response, filename: &str) {
+    let value = HeaderValue::from_str(&original::attachment(filename));
+    let value = value.expect("both names are visible ASCII");
     response
         .headers_mut()
-        .insert(header::CONTENT_DISPOSITION, disposition);
-    if is_whole {
-        set_checksum(&mut response, file.blake3);
-    }
-    Ok(response)
+        .insert(header::CONTENT_DISPOSITION, value);
 }
 
 /// Names the hash of the whole file, also in the response for a range of it.

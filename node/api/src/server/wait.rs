@@ -12,16 +12,17 @@ use axum::http::{HeaderName, HeaderValue, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::Catalog;
-use catalog::editing::{proxy, pull, subclip};
+use catalog::editing::file::{self, Reference};
 use catalog::library::video::Status;
 use catalog::render::generation::Stage;
-use protocol::id::{GenerationId, ProxyId, SubclipId, VideoId};
+use protocol::id::{GenerationId, VideoId};
 use serde::Deserialize;
 
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
 use crate::view;
+use crate::view::file::Files;
 
 /// Maximum value of `wait`. The generated proxy configurations allow twice as long.
 const WAIT_MAX_SECONDS: u64 = 600;
@@ -48,8 +49,7 @@ pub(crate) struct Wait {
 #[derive(Debug, Clone)]
 pub(crate) enum Subject {
     Video(VideoId),
-    Subclip(SubclipId),
-    Proxy(ProxyId),
+    File(Reference),
     /// Any `count` of these pulled files.
     Pull {
         files: Vec<GenerationId>,
@@ -107,21 +107,16 @@ impl Subject {
                         || catalog.is_updating(video)
                 })
             }
-            Self::Subclip(id) => matches!(
-                catalog.subclip(id).map(|it| catalog.status_of_subclip(it)),
-                Some(subclip::Status::Queued | subclip::Status::Rendering)
-            ),
-            Self::Proxy(id) => matches!(
-                catalog.proxy(id).map(|it| catalog.status_of_proxy(it)),
-                Some(proxy::Status::Queued | proxy::Status::Rendering)
-            ),
+            Self::File(reference) => {
+                Files::of(catalog, reference).is_some_and(|files| files.status().is_pending())
+            }
             Self::Pull { ref files, count } => {
                 let has_finished = |id: &&GenerationId| {
                     let file = catalog.generation(**id);
                     let file = file.filter(|it| it.stage != Stage::Retired);
                     !matches!(
-                        file.map(|it| catalog.status_of_pulled_file(it)),
-                        Some(pull::Status::Queued | pull::Status::Rendering)
+                        file.map(|it| catalog.status_of_file(it)),
+                        Some(file::Status::Queued | file::Status::Rendering)
                     )
                 };
                 files.iter().filter(has_finished).count() < count

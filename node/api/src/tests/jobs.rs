@@ -210,7 +210,7 @@ async fn a_subclip_says_why_it_is_queued_and_why_it_is_not_published() {
 
     let subclip: Subclip = node.get(&path).await.json();
     assert!(
-        subclip.waiting_because.concat().contains("alpha"),
+        subclip.file.waiting_because.concat().contains("alpha"),
         "{subclip:?}"
     );
 
@@ -229,7 +229,7 @@ async fn a_subclip_says_why_it_is_queued_and_why_it_is_not_published() {
 
     let expected = ["Node alpha can't publish, because the store is full."];
     let subclip: Subclip = node.get(&path).await.json();
-    assert_eq!(subclip.waiting_because, expected);
+    assert_eq!(subclip.file.waiting_because, expected);
     let jobs: Page<Job> = node.get("/api/v1/jobs?unpublished=true").await.json();
     assert_eq!(jobs.items[0].waiting_because, expected);
 

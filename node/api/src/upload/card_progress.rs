@@ -4,7 +4,7 @@ use api_types::estimate::CardProgress;
 use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::Catalog;
-use catalog::editing::proxy;
+use catalog::editing::file;
 use catalog::library::video::Status;
 use protocol::id::CardId;
 
@@ -55,7 +55,7 @@ pub(super) fn of(
             let has_failed = proxy.failure.is_some();
             progress.proxies += 1;
             progress.proxies_ready +=
-                u64::from(catalog.status_of_proxy(proxy) == proxy::Status::Ready);
+                u64::from(catalog.status_of_proxy(proxy) == file::Status::Ready);
             progress.failed += u64::from(has_failed);
         }
 

@@ -33,7 +33,7 @@ pub(crate) fn of_subclip(
         Some(Mode::Smart | Mode::Encode) => (&[Property::Codec], remedy),
     };
     let probe = probe_of(video)?;
-    let output = worker::jobs::subclip::method::format(probe, method);
+    let output = worker::jobs::file::format::of(probe, method);
 
     let mut report = report(video, &output, chosen, advice)?;
     if method == Method::Smart {
@@ -71,7 +71,7 @@ pub(crate) fn of_preset(video: &Video, preset: &Preset) -> Option<OutputFormat> 
         chosen.push(Colour);
     }
 
-    let output = worker::jobs::proxy::format::of(probe, preset.codec);
+    let output = worker::jobs::file::format::of(probe, Method::Encode(preset.codec));
     let advice = if Format::of(probe).has_alpha && !output.has_alpha {
         "The `prores-4444` preset keeps alpha."
     } else {
@@ -103,7 +103,7 @@ pub(crate) fn of_range(video: &Video, preset: &Preset) -> Option<OutputFormat> {
 
 /// A pulled file with copied frames, whose job has listed `lost_metadata`.
 pub(crate) fn of_pulled_movie(video: &Video, lost_metadata: &[String]) -> Option<OutputFormat> {
-    let output = worker::jobs::subclip::method::format(probe_of(video)?, Method::Copy);
+    let output = worker::jobs::file::format::of(probe_of(video)?, Method::Copy);
     let mut report = report(video, &output, &[], USE_WHOLE_ORIGINAL)?;
     lose_metadata(&mut report, lost_metadata, USE_WHOLE_ORIGINAL);
     Some(report)
@@ -135,7 +135,7 @@ pub(crate) fn of_original(video: &Video) -> Option<OutputFormat> {
 pub(super) fn of_stringout<'a>(videos: impl Iterator<Item = &'a Video>) -> Option<OutputFormat> {
     let chosen = [Property::Codec, Property::Audio, Property::Timecode];
     let advice = "It is a file for viewing; for finishing, export the string-out and pull it.";
-    let output = worker::jobs::proxy::format::of_stringout();
+    let output = worker::jobs::file::format::of_stringout();
 
     let reports = videos.filter_map(|video| report(video, &output, &chosen, advice));
     let unchosen = |report: &OutputFormat| report.losses.iter().filter(|it| !it.is_chosen).count();

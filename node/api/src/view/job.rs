@@ -80,7 +80,7 @@ fn kind(catalog: &Catalog, job: &Job) -> String {
         "stringout"
     } else if catalog.pull_of_job(job).is_some() {
         "pull"
-    } else if catalog.proxy_of_job(job).is_some() {
+    } else if catalog.spec_of_job(job).is_some_and(|spec| spec.is_proxy) {
         "proxy"
     } else {
         "clip"

@@ -11,6 +11,7 @@ mod card;
 mod card_gaps;
 mod card_safety;
 pub(crate) mod damage;
+pub(crate) mod file;
 pub(crate) mod format;
 mod identity;
 pub(crate) mod job;
@@ -39,7 +40,7 @@ pub(super) use span::owner;
 pub(super) use stills::{
     Format, WIDTH_CLASSES, small_poster_url, stills, thumbnail_url, thumbnails,
 };
-pub(super) use subclip::{size_bytes, subclip};
+pub(super) use subclip::subclip;
 pub(super) use video::{
     cdn_prefix, error, is_seekable, on_demand_generation, plays, status, stored, video,
 };

@@ -1,16 +1,13 @@
 //! Converts edit proxies into response bodies.
 
 use api_types as body;
-use api_types::editing::proxy::ProxyStatus;
+use api_types::editing::file::FileStatus;
 use catalog::Catalog;
-use catalog::editing::proxy::{self, Proxy};
-use catalog::render::generation::Generation;
+use catalog::editing::proxy::Proxy;
+use protocol::file::{LutSource, Spec};
 use protocol::id::VideoId;
 
-use super::damage::{self, ALL_FRAMES};
-use super::job::file_permille;
-use super::subclip::size_bytes;
-use super::video::error;
+use super::file::{self, Files};
 use crate::state::LiveStats;
 
 pub(crate) fn proxy(
@@ -20,20 +17,20 @@ pub(crate) fn proxy(
 ) -> body::editing::proxy::Proxy {
     let video = catalog.video(proxy.video);
     let probe = video.and_then(|video| video.probe.as_deref());
-    let file = catalog.file_of_proxy(proxy);
-    let status = catalog.status_of_proxy(proxy);
-    let job = proxy
-        .rendering
-        .and_then(|id| catalog.job_of_proxy(proxy.video, id));
     let preset = &proxy.preset;
+    let files = Files::of_proxy(catalog, proxy);
+    let shown = files.finished.map(|file| file.id).or(proxy.rendering);
+    let spec = shown.and_then(|id| catalog.spec_of(id));
 
-    let files: Option<&Generation> = file.map(AsRef::as_ref);
-    let mut warnings = video.map_or_else(Vec::new, |video| {
-        damage::of_output(catalog, video, ALL_FRAMES, files.as_slice())
-    });
-    warnings.extend(subtitle_warning(catalog, proxy));
-    let format = video.and_then(|video| super::format::of_preset(video, preset));
-    warnings.extend(format.as_ref().and_then(|format| format.warning.clone()));
+    let mut file = files.state(figures);
+    file.format = video.and_then(|video| super::format::of_preset(video, preset));
+    let subtitles = spec.as_ref().and_then(|it| subtitle_warning(catalog, it));
+    let loss = file.format.as_ref().and_then(|it| it.warning.clone());
+    file.warnings.extend(subtitles.into_iter().chain(loss));
+
+    let is_recorded = catalog.level().stores_specs()
+        && !file.changed_inputs.iter().any(|it| it == "earlier_release");
+    let baked = spec.as_deref().filter(|_| is_recorded);
 
     body::editing::proxy::Proxy {
         id: proxy.id,
@@ -42,30 +39,31 @@ pub(crate) fn proxy(
         preset_version: preset.version,
         codec: preset.codec,
         needs_original_permission: preset.counts_as_original(),
-        format,
         resolution: probe.and_then(|probe| preset.size(&probe.video).ok()),
         burn_in: preset.burn_in,
-        status: proxy_status(status),
-        progress_permille: match status {
-            proxy::Status::Ready => 1000,
-            // Cap the progress at 999 until the file can be downloaded.
-            _ => job.map_or(0, |job| file_permille(catalog, figures, job).min(999)),
-        },
-        waiting_because: Vec::new(),
+        lut_name: baked.and_then(|spec| lut_name(catalog, spec)),
+        grade: baked.and_then(|spec| spec.grade),
         filename: video.map_or_else(String::new, |video| proxy_file_name(video, proxy)),
         slate: preset.slate_frames() > 0,
-        outdated: catalog.is_proxy_outdated(proxy),
-        warnings,
-        size_bytes: file.map(|file| size_bytes(file)),
         created_at: proxy.created_at,
-        error: proxy.failure.as_ref().map(error),
+        file,
     }
 }
 
+/// A LUT that has been deleted is named by its hash.
+fn lut_name(catalog: &Catalog, spec: &Spec) -> Option<String> {
+    Some(match spec.lut.as_ref()? {
+        LutSource::Curve(name) => name.clone(),
+        LutSource::Uploaded(hash) => catalog
+            .lut_name(*hash)
+            .map_or_else(|| hash.to_string(), str::to_owned),
+    })
+}
+
 /// Why the subtitles that the preset asks for aren't burned in, or may not be.
-fn subtitle_warning(catalog: &Catalog, proxy: &Proxy) -> Option<String> {
-    let language = proxy.preset.subtitles()?.language.as_deref();
-    if !proxy.has_subtitles() {
+fn subtitle_warning(catalog: &Catalog, spec: &Spec) -> Option<String> {
+    let language = spec.preset()?.subtitles()?.language.as_deref();
+    if spec.transcript.is_none() {
         let wanted = language.map_or_else(String::new, |tag| format!(" in the language {tag}"));
         return Some(format!(
             "No subtitles are burned in, because the video had no transcript{wanted}."
@@ -73,31 +71,22 @@ fn subtitle_warning(catalog: &Catalog, proxy: &Proxy) -> Option<String> {
     }
     // The catalogue doesn't know a detected language.
     let tag = language?;
-    let transcript = catalog.default_transcript(proxy.video, language)?;
+    let transcript = catalog.default_transcript(spec.video, language)?;
     transcript.language.is_none().then(|| {
         format!("The automatic transcript is burned in only if its detected language is {tag}.")
     })
 }
 
-const fn proxy_status(status: proxy::Status) -> ProxyStatus {
-    match status {
-        proxy::Status::Queued => ProxyStatus::Queued,
-        proxy::Status::Rendering => ProxyStatus::Rendering,
-        proxy::Status::Ready => ProxyStatus::Ready,
-        proxy::Status::Failed => ProxyStatus::Failed,
-    }
-}
-
 /// The status of a video's proxies. It is ready only if all of them are.
-pub(super) fn overall_status(catalog: &Catalog, video: VideoId) -> Option<ProxyStatus> {
+pub(super) fn overall_status(catalog: &Catalog, video: VideoId) -> Option<FileStatus> {
     catalog
         .proxies_of_video(video)
-        .map(|proxy| proxy_status(catalog.status_of_proxy(proxy)))
+        .map(|proxy| file::status(catalog.status_of_proxy(proxy)))
         .min_by_key(|status| match status {
-            ProxyStatus::Rendering => 0,
-            ProxyStatus::Queued => 1,
-            ProxyStatus::Failed => 2,
-            ProxyStatus::Ready => 3,
+            FileStatus::Rendering => 0,
+            FileStatus::Queued => 1,
+            FileStatus::Failed => 2,
+            FileStatus::Ready | FileStatus::Virtual => 3,
         })
 }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use api_types::editing::file::{FileState, FileStatus};
 use api_types::editing::stringout as body;
-use api_types::editing::subclip::SubclipStatus;
 use catalog::Catalog;
 use catalog::editing::stringout::Stringout;
 use catalog::editing::stringout::render::RenderState;
@@ -40,14 +40,14 @@ pub(crate) fn summary(
         _ => damage::of_timeline(catalog, &timeline, &[]),
     };
     let (status, progress_permille, error) = match state {
-        RenderState::Ready(_) => (SubclipStatus::Ready, 1000, None),
-        _ if !needed.contains(&timeline.id) => (SubclipStatus::Virtual, 0, None),
-        RenderState::Failed(failure) => (SubclipStatus::Failed, 0, Some(error(&failure))),
+        RenderState::Ready(_) => (FileStatus::Ready, 1000, None),
+        _ if !needed.contains(&timeline.id) => (FileStatus::Virtual, 0, None),
+        RenderState::Failed(failure) => (FileStatus::Failed, 0, Some(error(&failure))),
         RenderState::Incomplete {
             permille: 0,
             is_running: false,
-        } => (SubclipStatus::Queued, 0, None),
-        RenderState::Incomplete { permille, .. } => (SubclipStatus::Rendering, permille, None),
+        } => (FileStatus::Queued, 0, None),
+        RenderState::Incomplete { permille, .. } => (FileStatus::Rendering, permille, None),
     };
     let first = timeline.sources().find(|it| it.kind != ItemKind::Audio);
     let first = first.and_then(|it| catalog.video(it.video));
@@ -68,12 +68,13 @@ pub(crate) fn summary(
         cut_comments: Vec::new(),
         revision: String::new(),
         thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
-        status,
-        format: None,
-        progress_permille,
-        waiting_because: Vec::new(),
-        error,
-        warnings,
+        file: FileState {
+            status,
+            progress_permille,
+            error,
+            warnings,
+            ..FileState::default()
+        },
         created_at: stringout.created_at,
         updated_at: stringout.updated_at,
         deleted_at: stringout.trashed.map(|it| it.deleted_at),
@@ -108,12 +109,13 @@ pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stri
         duration_frames: item.record.len(),
         source: item.source.and_then(|it| source(catalog, it)),
     });
+    let mut summary = summary(catalog, stringout, &catalog.needed_timelines(catalog.at()));
+    summary.file.format = format;
     body::Stringout {
         items: items.collect(),
         cut_comments,
-        format,
         revision: stringout.revision(),
-        ..summary(catalog, stringout, &catalog.needed_timelines(catalog.at()))
+        ..summary
     }
 }
 

@@ -1,22 +1,24 @@
 //! Converts subclips into response bodies.
 
 use api_types as body;
+use api_types::editing::file::FileStatus;
 use api_types::editing::format::OutputFormat;
 use catalog::Catalog;
-use catalog::editing::subclip::{self, Subclip};
+use catalog::editing::subclip::Subclip;
 use catalog::library::video::Video;
-use catalog::render::generation::{Generation, UnitState};
+use catalog::render::generation::Generation;
+use media::hls::names;
+use protocol::file::{CopyMode, Output};
 use protocol::media::fallback::RenderPath;
 use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Method, Quality};
-use worker::jobs::subclip::method;
+use worker::jobs::file::{self, method::predict};
 
-use super::job::file_permille;
+use super::file::Files;
+use super::format;
 use super::sequence::frame_number;
-use super::video::{cdn_prefix, error, is_seekable, plays};
-use super::{damage, format};
+use super::video::{cdn_prefix, is_seekable, plays};
 use crate::state::LiveStats;
-use media::hls::names;
 
 pub(crate) fn subclip(
     catalog: &Catalog,
@@ -28,12 +30,7 @@ pub(crate) fn subclip(
     let clock = probe.and_then(Clock::of);
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
     let seekable = video.filter(|video| is_seekable(catalog, video));
-    let file = subclip.rendered.and_then(|id| catalog.generation(id));
-    let files: Option<&Generation> = file.map(AsRef::as_ref);
-    let status = catalog.status_of_subclip(subclip);
-    let job = subclip
-        .rendering
-        .and_then(|id| catalog.job_of_subclip(subclip.video, id));
+    let files = Files::of_subclip(catalog, subclip);
 
     let has_original = video.is_some_and(|video| video.shown_from.is_none());
     let by_default = (has_original && catalog.awaits_format(subclip)).then(|| Subclip {
@@ -41,15 +38,14 @@ pub(crate) fn subclip(
         ..subclip.clone()
     });
     let predicted = by_default.as_ref().unwrap_or(subclip);
-    let format = video.and_then(|video| output_format(catalog, video, predicted, files));
-    let mut warnings = video.map_or_else(Vec::new, |video| {
-        damage::of_output(catalog, video, subclip.frames, files.as_slice())
-    });
+
+    let mut file = files.state(figures);
+    file.format = video.and_then(|video| output_format(catalog, video, predicted, files.finished));
     // A subclip that only plays has lost nothing yet.
-    let loss = format
-        .as_ref()
-        .filter(|_| status != subclip::Status::Virtual);
-    warnings.extend(loss.and_then(|format| format.warning.clone()));
+    if file.status != FileStatus::Virtual {
+        let loss = file.format.as_ref().and_then(|it| it.warning.clone());
+        file.warnings.extend(loss);
+    }
 
     body::editing::subclip::Subclip {
         id: subclip.id,
@@ -59,15 +55,9 @@ pub(crate) fn subclip(
         original_quality: subclip.has_original_quality(),
         needs_original_permission: catalog.counts_as_original(subclip),
         preset: subclip.preset().map(|preset| preset.name.clone()),
-        made_by: video.map_or_else(String::new, |video| made_by(video, predicted, files)),
-        format,
-        status: subclip_status(status),
-        progress_permille: match status {
-            subclip::Status::Ready => 1000,
-            // Cap the progress at 999 until the file can be downloaded.
-            _ => job.map_or(0, |job| file_permille(catalog, figures, job).min(999)),
-        },
-        waiting_because: Vec::new(),
+        made_by: video.map_or_else(String::new, |video| {
+            made_by(video, predicted, files.finished)
+        }),
         in_frame: subclip.frames.start,
         out_frame: subclip.frames.end,
         in_frame_number: frame_number(video, subclip.frames.start),
@@ -83,10 +73,8 @@ pub(crate) fn subclip(
                 cdn_prefix(catalog, figures.location, video)
             ))
         }),
-        size_bytes: file.map(|file| size_bytes(file)),
         created_at: subclip.created_at,
-        error: subclip.failure.as_ref().map(error),
-        warnings,
+        file,
     }
 }
 
@@ -95,13 +83,14 @@ fn method(probe: &Probe, subclip: &Subclip, file: Option<&Generation>) -> Method
     if let Some(method) = file.and_then(Generation::file_method) {
         return method;
     }
-    match &subclip.quality {
-        Some(Quality::Original) => method::original(probe, subclip.frames),
-        Some(Quality::Preset(preset)) => Method::Encode(preset.codec),
+    let output = match &subclip.quality {
+        Some(Quality::Original) => Output::Copy(CopyMode::Original),
+        Some(Quality::Preset(preset)) => return Method::Encode(preset.codec),
         // The file is from a format level that records only its fallback.
-        None if file.is_some_and(|file| file.file_path() != RenderPath::Copy) => Method::H264,
-        None => method::by_mode(probe, subclip.frames, subclip.mode),
-    }
+        None if file.is_some_and(|file| file.file_path() != RenderPath::Copy) => Output::H264,
+        None => Output::of_mode(subclip.mode),
+    };
+    predict(probe, subclip.frames, &output)
 }
 
 fn output_format(
@@ -117,7 +106,7 @@ fn output_format(
         Some(Quality::Original) => format::of_subclip(catalog, video, None, method),
         Some(Quality::Preset(preset)) => format::of_range(video, preset),
         None => {
-            worker::jobs::subclip::pipeline::offered(subclip.mode, probe).ok()?;
+            file::check(probe, &Output::of_mode(subclip.mode)).ok()?;
             format::of_subclip(catalog, video, Some(subclip.mode), method)
         }
     }
@@ -143,23 +132,4 @@ fn made_by(video: &Video, subclip: &Subclip, file: Option<&Generation>) -> Strin
         ),
         method => method.describe(mode, &probe.video),
     }
-}
-
-const fn subclip_status(status: subclip::Status) -> body::editing::subclip::SubclipStatus {
-    match status {
-        subclip::Status::Virtual => body::editing::subclip::SubclipStatus::Virtual,
-        subclip::Status::Queued => body::editing::subclip::SubclipStatus::Queued,
-        subclip::Status::Rendering => body::editing::subclip::SubclipStatus::Rendering,
-        subclip::Status::Ready => body::editing::subclip::SubclipStatus::Ready,
-        subclip::Status::Failed => body::editing::subclip::SubclipStatus::Failed,
-    }
-}
-
-/// Total size of a generation's files.
-pub(crate) fn size_bytes(generation: &Generation) -> u64 {
-    let size = |state: &UnitState| match state {
-        UnitState::Pending => 0,
-        UnitState::Rendered { totals, .. } | UnitState::Published { totals } => totals.size_bytes,
-    };
-    generation.units.values().map(size).sum()
 }

@@ -7,6 +7,7 @@ use api_types::editing::proxy::{Lut, LutChange};
 use media::colour_transforms::curves;
 use reqwest::Method;
 
+use super::impact;
 use super::timeline_import::read_file;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
@@ -82,6 +83,8 @@ struct Scope {
     /// project.
     #[arg(long = "for", value_name = "SCOPE", default_value = "video", value_parser = ["video", "camera", "project"])]
     chosen_for: String,
+    #[command(flatten)]
+    impact: impact::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -95,8 +98,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             output,
             force,
         } => Box::pin(show(shared, &client, &video, output.as_deref(), force)).await,
-        Action::Set { video, lut, scope } => set(shared, &client, &video, Some(lut), &scope).await,
-        Action::Reset { video, scope } => set(shared, &client, &video, None, &scope).await,
+        Action::Set { video, lut, scope } => {
+            Box::pin(set(shared, &client, &video, Some(lut), &scope)).await
+        }
+        Action::Reset { video, scope } => {
+            Box::pin(set(shared, &client, &video, None, &scope)).await
+        }
     }
 }
 
@@ -193,6 +200,13 @@ async fn set(
     };
 
     let path = format!("/videos/{}/look", video.id);
+    if !scope
+        .impact
+        .announce(shared, client, &path, &change)
+        .await?
+    {
+        return Ok(());
+    }
     let transform: Option<ColourTransform> = client.send_json(Method::PUT, &path, &change).await?;
     print(shared, &transform, || {
         format!(

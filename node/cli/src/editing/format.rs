@@ -4,29 +4,11 @@ use std::path::Path;
 
 use api_types::editing::format::OutputFormat;
 
-use crate::progress::print_notice;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, table};
 
 /// The description for a table or a list of details.
 pub(super) fn cell(format: Option<&OutputFormat>) -> String {
     format.map_or_else(String::new, |format| table::printable(&format.description))
-}
-
-/// Prints the description on standard error, unless the output is JSON.
-pub(super) fn print(shared: &Shared, format: Option<&OutputFormat>) {
-    print_labelled(shared, "Format", format);
-}
-
-/// Like [`print()`], for a file that is still to be rendered.
-pub(super) fn print_expected(shared: &Shared, format: Option<&OutputFormat>) {
-    print_labelled(shared, "Rendering as", format);
-}
-
-fn print_labelled(shared: &Shared, label: &str, format: Option<&OutputFormat>) {
-    if let Some(format) = format.filter(|_| !shared.json) {
-        let line = format!("{label}: {}", format.description);
-        print_notice(&table::printable(&line));
-    }
 }
 
 /// The `listed` warnings of a subclip, proxy or string-out, and that of its format, each once.

@@ -8,6 +8,7 @@ use protocol::grade::{Cdl, Decimal, numbers};
 use protocol::id::ProjectId;
 use reqwest::Method;
 
+use super::impact;
 use super::timeline_import::read_file;
 use crate::access::projects::find_project;
 use crate::client::Client;
@@ -217,6 +218,7 @@ async fn import(
             let verb = if dry_run { "would change" } else { "changed" };
             let count = table::count(result.changed_videos, "video");
             lines.push(format!("{} {verb} {count}.", file.display()));
+            lines.extend(impact::describe(result.files));
             table::printable_lines(&lines)
         });
 

@@ -2,10 +2,11 @@
 
 pub(crate) mod audio_sync;
 pub(crate) mod colour_transform;
-mod download;
 pub(crate) mod export;
+pub(crate) mod file;
 mod format;
 pub(crate) mod grade;
+mod impact;
 pub(crate) mod marker_import;
 pub(crate) mod preset;
 pub(crate) mod proxy;

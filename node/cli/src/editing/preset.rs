@@ -10,6 +10,7 @@ use protocol::preset::overlays::{self, Logo, Mask, Position, Slate, SlateLine, S
 use protocol::preset::{BurnIn, EditCodec, Overlays};
 use reqwest::Method;
 
+use super::impact;
 use crate::client::{Client, unknown};
 use crate::progress::confirm;
 use crate::{Error, Kind, Shared, examples, output, table};
@@ -85,6 +86,8 @@ pub(crate) struct SetArgs {
     /// Remove an overlay before the other options are applied. Can be repeated.
     #[arg(long, value_name = "OVERLAY")]
     remove: Vec<Overlay>,
+    #[command(flatten)]
+    impact: impact::Args,
 }
 
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
@@ -157,6 +160,9 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         logo_png: args.logo.as_deref().map(read_logo).transpose()?,
     };
     let path = format!("/presets/{}", args.name);
+    if !args.impact.announce(shared, client, &path, &change).await? {
+        return Ok(());
+    }
     let saved: Preset = client.send_json(Method::PUT, &path, &change).await?;
     if shared.json {
         output::report(None, crate::json!(saved));

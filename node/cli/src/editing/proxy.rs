@@ -1,26 +1,18 @@
 //! `reelmesh proxies`: creates edit proxies, and reports whether NLEs can relink them.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::path::PathBuf;
 
-use api_types::editing::proxy::{NewProxy, Proxies, Proxy, ProxyStatus, Report};
-use api_types::estimate::{Estimate, VideoEstimates};
-use protocol::id::{ProxyId, VideoId};
+use api_types::editing::file::FileStatus;
+use api_types::editing::proxy::{NewProxy, Proxies, Proxy, Report};
+use protocol::id::ProxyId;
 
-use super::download::Target;
-use super::subclip::print_warnings;
+use super::file::{self, Download, Rendered as _, Target};
 use super::{format, preset, proxy_batch};
 use crate::client::{Client, unknown};
 use crate::library::filter::Filter;
-use crate::output::{self, Folder, Interrupt, Part, interruptible};
+use crate::output::{self, Interrupt, interruptible};
 use crate::progress::{Bars, confirm};
-use crate::render::estimate;
-use crate::{Error, Kind, Shared, examples, missing, table};
-
-/// Time between two polls while a proxy renders.
-const POLL: Duration = Duration::from_millis(200);
-/// Time between two requests for its estimate.
-const ESTIMATE_EVERY: Duration = Duration::from_secs(2);
+use crate::{Error, Shared, examples, missing, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
@@ -37,6 +29,8 @@ pub(crate) enum Action {
         proxy: ProxyId,
     },
     /// Create a proxy or a review file, and optionally download it.
+    ///
+    /// If the video already has this proxy, it is rendered again only if it is outdated or has failed.
     #[command(after_help = examples!("proxies create interview.mov", "proxies create interview.mov --preset dnxhr-lb -o Proxies/", "proxies create interview.mov --preset review -o Dailies/", "proxies create --card A001 --wait"))]
     Create(CreateArgs),
     /// Download a proxy, waiting for it to finish rendering if necessary.
@@ -122,13 +116,22 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
     let proxy: Proxy = client.fetch(&format!("/proxies/{id}"), &[]).await?;
     // Only a finished proxy can be compared with its original.
     let mut report: Option<Report> = None;
-    if proxy.status == ProxyStatus::Ready {
+    if proxy.file.status == FileStatus::Ready {
         report = Some(client.fetch(&format!("/proxies/{id}/report"), &[]).await?);
     }
-    print_warnings(&proxy.filename, &warnings(&proxy));
+    file::print_warnings(&proxy, &[]);
+
     let mut value = crate::json!(proxy);
     value["report"] = crate::json!(report);
-    let fields: Vec<_> = HEAD.into_iter().zip(row(&proxy)).collect();
+    let grade = proxy
+        .grade
+        .map(|it| format!("{} {}", it.sop(), it.saturation));
+    let mut fields: Vec<_> = HEAD.into_iter().zip(row(&proxy)).collect();
+    fields.extend([
+        ("lut", proxy.lut_name.clone().unwrap_or_default()),
+        ("grade", grade.unwrap_or_default()),
+        ("outdated", file::why_outdated(&proxy.file)),
+    ]);
     table::details(shared, &value, &fields);
     if let Some(report) = report.filter(|_| !shared.json) {
         println!();
@@ -154,31 +157,43 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         .await;
     };
 
-    let video = {
-        let mut video = client.video(&name).await?;
-        if args.wait || args.output.is_some() {
-            video = Box::pin(client.analysed(&Bars::new(shared), video)).await?;
-        }
-        crate::library::sequence::print_warnings(&video);
-        video.id
-    };
-    let Some(path) = &args.output else {
-        let (mut proxy, _) = client.make_proxy(shared, video, &new).await?;
+    let bars = Bars::new(shared);
+    let mut video = client.video(&name).await?;
+    if args.wait || args.output.is_some() {
+        video = Box::pin(client.analysed(&bars, video)).await?;
+    }
+    crate::library::sequence::print_warnings(&video);
+    let path = format!("/videos/{}/proxies", video.id);
+
+    let Some(output) = &args.output else {
+        let mut proxy: Proxy = client.post_json(&path, &new).await?;
         if args.wait {
-            proxy = client.wait_until_rendered(shared, proxy).await?;
+            proxy = Box::pin(file::follow(shared, client, &bars, proxy)).await?;
+        } else {
+            file::announce(shared, &proxy, &[]);
         }
         output::report(None, describe(shared, &proxy));
         return Ok(());
     };
-    let (proxy, file) = save(shared, client, video, &new, path, args.force).await?;
-    output::report(Some(&file), describe(shared, &proxy));
-    if !shared.json {
-        output::report(
-            Some(&file),
-            format!("Downloaded to {}.", output::name(&file)),
-        );
+
+    let mut interrupt = Interrupt::listen();
+    let download = Download::open(output, args.force)?;
+    // Not interruptible: the rollback needs the id in the response.
+    let (proxy, is_new): (Proxy, bool) = client.create(&path, &new).await?;
+    let created = is_new.then(|| proxy.path());
+    let work = async {
+        let proxy = file::follow(shared, client, &bars, proxy).await?;
+        let saved = download.save(client, &proxy).await?;
+        output::report(Some(&saved), describe(shared, &proxy));
+        file::report_saved(shared, &saved, None);
+        Ok(())
+    };
+    match interrupt.guard(Box::pin(work)).await {
+        Ok(()) => Ok(()),
+        Err(error) => Err(client
+            .roll_back(&mut interrupt, created.as_slice(), error)
+            .await),
     }
-    Ok(())
 }
 
 async fn download(
@@ -188,63 +203,13 @@ async fn download(
     target: &Target,
 ) -> Result<(), Error> {
     let proxy: Proxy = client.fetch(&format!("/proxies/{id}"), &[]).await?;
-    announce(shared, &proxy);
-    let proxy = client.wait_until_rendered(shared, proxy).await?;
-    let source = format!("/proxies/{id}/download");
-    let name = output::plain_name(&proxy.filename);
-    let file = target.save(client, &source, &name).await?;
-    if shared.json {
-        let value = crate::json!({ "file": file, "proxy": proxy });
-        output::report(Some(&file), value);
-    } else {
-        output::report(
-            Some(&file),
-            format!("Downloaded to {}.", output::name(&file)),
-        );
-    }
-    Ok(())
-}
+    let download = Download::open(&target.output, target.force)?;
+    let proxy = file::follow(shared, client, &Bars::new(shared), proxy).await?;
+    let saved = download.save(client, &proxy).await?;
 
-/// Renders and downloads a proxy. If that fails, a proxy that this call created is deleted again.
-async fn save(
-    shared: &Shared,
-    client: &Client,
-    video: VideoId,
-    new: &NewProxy,
-    path: &Path,
-    force: bool,
-) -> Result<(Proxy, PathBuf), Error> {
-    let mut interrupt = Interrupt::listen();
-    let named = (!output::is_folder(path))
-        .then(|| Part::named(path, force))
-        .transpose()?;
-    // Not interruptible: the rollback needs the id in the response.
-    let (proxy, is_new) = client.make_proxy(shared, video, new).await?;
-    let created = is_new.then(|| format!("/proxies/{}", proxy.id));
-    let work = async {
-        let source = format!("/proxies/{}/download", proxy.id);
-        if let Some(mut part) = named {
-            let proxy = client.wait_until_rendered(shared, proxy).await?;
-            client.download(&source, &mut part).await?;
-            part.commit()?;
-            return Ok((proxy, path.to_owned()));
-        }
-        let (folder, name) = (
-            Folder::new(path, force),
-            output::plain_name(&proxy.filename),
-        );
-        let mut part = folder.stage(&name)?;
-        let proxy = client.wait_until_rendered(shared, proxy).await?;
-        client.download(&source, &mut part).await?;
-        folder.commit(vec![part]).await?;
-        Ok((proxy, path.join(name)))
-    };
-    match interrupt.guard(Box::pin(work)).await {
-        Ok(saved) => Ok(saved),
-        Err(error) => Err(client
-            .roll_back(&mut interrupt, created.as_slice(), error)
-            .await),
-    }
+    let json = crate::json!({ "file": saved, "proxy": proxy });
+    file::report_saved(shared, &saved, Some(json));
+    Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -281,20 +246,6 @@ pub(super) fn describe(shared: &Shared, proxy: &Proxy) -> String {
     line(proxy)
 }
 
-/// Prints the proxy's format and its warnings to standard error.
-fn announce(shared: &Shared, proxy: &Proxy) {
-    if proxy.status == ProxyStatus::Ready {
-        format::print(shared, proxy.format.as_ref());
-    } else {
-        format::print_expected(shared, proxy.format.as_ref());
-    }
-    print_warnings(&proxy.filename, &warnings(proxy));
-}
-
-fn warnings(proxy: &Proxy) -> Vec<String> {
-    format::warnings(&proxy.warnings, proxy.format.as_ref())
-}
-
 const HEAD: [&str; 7] = [
     "NAME",
     "PRESET",
@@ -312,109 +263,17 @@ fn row(proxy: &Proxy) -> [String; 7] {
         proxy.preset.clone(),
         unknown::value(proxy.id, "codec").unwrap_or_else(|| proxy.codec.as_str().to_owned()),
         size.map_or_else(String::new, |size| size.to_string()),
-        status(proxy),
-        format::cell(proxy.format.as_ref()),
+        file::status(proxy),
+        format::cell(proxy.file.format.as_ref()),
         proxy.id.to_string(),
     ]
 }
 
-fn status(proxy: &Proxy) -> String {
-    if let Some(status) = unknown::value(proxy.id, "status") {
-        return status;
-    }
-
-    match proxy.status {
-        ProxyStatus::Queued => "queued".to_owned(),
-        ProxyStatus::Rendering => format!("rendering {}", table::percent(proxy.progress_permille)),
-        ProxyStatus::Ready => {
-            let size = proxy.size_bytes.map_or_else(String::new, table::bytes);
-            let outdated = if proxy.outdated { ", outdated" } else { "" };
-            format!("ready, {size}{outdated}")
-        }
-        ProxyStatus::Failed => {
-            let error = proxy.error.as_ref();
-            let message = error.map_or("", |error| error.message.as_str());
-            format!("failed: {message}")
-        }
-    }
-}
-
 /// Formats a proxy as one line of text.
 pub(crate) fn line(proxy: &Proxy) -> String {
-    let status = status(proxy);
+    let status = file::status(proxy);
     let size = proxy.resolution;
     let size = size.map_or_else(String::new, |size| format!(", {size}"));
     let (name, preset) = (&proxy.filename, &proxy.preset);
     format!("{name}: {preset}{size}, {status} ({})", proxy.id)
-}
-
-/// The error for a proxy that has failed.
-pub(super) fn failure(proxy: Proxy) -> Error {
-    let message = proxy.error.map(|error| error.message);
-    let message = message.unwrap_or_else(|| "the proxy could not be rendered".to_owned());
-    Error::new(Kind::Failed, message)
-}
-
-/// `None` if the request fails, because the wait doesn't depend on it.
-pub(super) async fn estimate_of(client: &Client, proxy: &Proxy) -> Option<Estimate> {
-    let path = format!("/videos/{}/estimates", proxy.video_id);
-    let estimates = Box::pin(client.fetch::<VideoEstimates>(&path, &[])).await;
-    estimates.ok()?.proxies.remove(&proxy.id.to_string())
-}
-
-impl Client {
-    /// Creates a proxy, or finds the existing one. Also returns whether it is new.
-    async fn make_proxy(
-        &self,
-        shared: &Shared,
-        video: VideoId,
-        new: &NewProxy,
-    ) -> Result<(Proxy, bool), Error> {
-        let path = format!("/videos/{video}/proxies");
-        let (proxy, is_new): (Proxy, bool) = self.create(&path, new).await?;
-        announce(shared, &proxy);
-        Ok((proxy, is_new))
-    }
-
-    /// Waits until the proxy is rendered, and prints its format and the warnings that it gets
-    /// meanwhile.
-    async fn wait_until_rendered(&self, shared: &Shared, mut proxy: Proxy) -> Result<Proxy, Error> {
-        if proxy.status == ProxyStatus::Ready {
-            return Ok(proxy);
-        }
-        let known = warnings(&proxy);
-        let bars = Bars::new(shared);
-        let status_line = bars.status_line();
-        let mut next_estimate_at = Instant::now();
-        loop {
-            match proxy.status {
-                ProxyStatus::Ready => {
-                    drop(status_line);
-                    format::print(shared, proxy.format.as_ref());
-                    let mut added = warnings(&proxy);
-                    added.retain(|warning| !known.contains(warning));
-                    print_warnings(&proxy.filename, &added);
-                    return Ok(proxy);
-                }
-                ProxyStatus::Failed => return Err(failure(proxy)),
-                ProxyStatus::Queued | ProxyStatus::Rendering => {}
-            }
-
-            bars.waiting(
-                &proxy.filename,
-                proxy.progress_permille,
-                &proxy.waiting_because,
-            );
-            if bars.is_watched() && Instant::now() >= next_estimate_at {
-                let left = estimate_of(self, &proxy).await;
-                let text = format!("{}: {}", table::printable(&proxy.filename), status(&proxy));
-                status_line.set(estimate::with_estimate(&text, left.as_ref()));
-                next_estimate_at = Instant::now() + ESTIMATE_EVERY;
-            }
-            tokio::time::sleep(POLL).await;
-            proxy = self
-                .fetch_with_retry(&format!("/proxies/{}", proxy.id), &[])
-                .await?;
-        }
-    }
 }

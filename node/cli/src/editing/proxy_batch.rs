@@ -1,24 +1,23 @@
 //! `reelmesh proxies create --card` and `--bin`: creates a proxy of each video that can have one.
 
-use std::time::Duration;
+use std::convert::Infallible;
 
-use api_types::editing::proxy::{NewProxy, Proxy, ProxyStatus};
+use api_types::editing::file::FileStatus;
+use api_types::editing::proxy::{NewProxy, Proxy};
 use api_types::estimate::CardProgress;
 use api_types::library::video::{Video, VideoStatus};
 use protocol::search::MediaKind;
 use serde_json::json;
 
-use super::proxy::{describe, estimate_of};
+use super::file::{self, ESTIMATE_EVERY, estimate_of};
+use super::proxy::describe;
 use crate::client::Client;
 use crate::library::filter::Filter;
 use crate::library::ls;
 use crate::missing::{self, Missing};
-use crate::progress::Bars;
+use crate::progress::{Bars, StatusLine};
 use crate::render::estimate;
 use crate::{Error, Kind, Shared, output, table};
-
-/// Time between two polls of the proxy that is waited for.
-const POLL: Duration = Duration::from_secs(1);
 
 pub(super) async fn create(
     shared: &Shared,
@@ -42,12 +41,12 @@ pub(super) async fn create(
     for video in &videos {
         let path = format!("/videos/{}/proxies", video.id);
         match client.create::<Proxy>(&path, new).await {
-            Ok((proxy, true)) => {
-                output::report(None, describe(shared, &proxy));
-                proxies.push(proxy);
-            }
-            Ok((proxy, false)) => {
-                skip(&bars, video, "It already has this proxy.");
+            Ok((proxy, is_new)) => {
+                if is_new || proxy.file.status != FileStatus::Ready {
+                    output::report(None, describe(shared, &proxy));
+                } else {
+                    skip(&bars, video, "It already has this proxy.");
+                }
                 proxies.push(proxy);
             }
             Err(error) if concerns_all(&error) => return Err(error),
@@ -129,40 +128,19 @@ async fn wait(
     let status = bars.status_line();
     let mut ready = 0;
 
-    for Proxy {
-        id,
-        video_id,
-        filename,
-        ..
-    } in proxies
-    {
-        let result = loop {
-            let path = format!("/proxies/{id}");
-            let proxy = match client.fetch_with_retry::<Proxy>(&path, &[]).await {
-                Ok(proxy) => proxy,
-                Err(error) if error.kind() == Kind::Unreachable => {
-                    return Err(
-                        error.hint("the proxies stay queued; run the command again to wait")
-                    );
-                }
-                Err(error) => break Err(error),
-            };
-            match proxy.status {
-                ProxyStatus::Ready => break Ok(()),
-                ProxyStatus::Failed => break Err(super::proxy::failure(proxy)),
-                ProxyStatus::Queued | ProxyStatus::Rendering => {}
-            }
-
-            bars.waiting(filename, proxy.progress_permille, &proxy.waiting_because);
-            if bars.is_watched() {
-                status.set(Box::pin(summary(client, card, ready, proxies)).await);
-            }
-            tokio::time::sleep(POLL).await;
+    for proxy in proxies {
+        let result = tokio::select! {
+            result = Box::pin(file::wait(client, bars, proxy.clone(), None)) => result,
+            never = Box::pin(show(client, bars, &status, card, ready, proxies)) => match never {},
         };
         match result {
-            Ok(()) => ready += 1,
+            Ok(_) => ready += 1,
+            Err(error) if error.kind() == Kind::Unreachable => {
+                return Err(error.hint("the proxies stay queued; run the command again to wait"));
+            }
             Err(error) => {
-                missing.add_with(filename, &error.to_string(), json!({ "video": video_id }));
+                let fields = json!({ "video": proxy.video_id });
+                missing.add_with(&proxy.filename, &error.to_string(), fields);
             }
         }
     }
@@ -171,6 +149,23 @@ async fn wait(
     let all = estimate::proxies_ready(ready, ready + missing.count());
     bars.say(&format!("{all} ready"));
     Ok(())
+}
+
+/// Keeps the summary on a terminal current.
+async fn show(
+    client: &Client,
+    bars: &Bars,
+    status: &StatusLine,
+    card: Option<&str>,
+    ready: u64,
+    proxies: &[Proxy],
+) -> Infallible {
+    loop {
+        if bars.is_watched() {
+            status.set(summary(client, card, ready, proxies).await);
+        }
+        tokio::time::sleep(ESTIMATE_EVERY).await;
+    }
 }
 
 async fn summary(client: &Client, card: Option<&str>, ready: u64, proxies: &[Proxy]) -> String {

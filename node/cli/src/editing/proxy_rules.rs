@@ -7,6 +7,7 @@ use api_types::editing::proxy_rule::{NewProxyRule, ProxyRule, ProxyRuleChange, P
 use clap::Subcommand;
 use reqwest::Method;
 
+use super::impact;
 use crate::access::projects::find_project;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
@@ -73,6 +74,8 @@ enum Rules {
         /// New priority. Also applies to proxies that are already queued.
         #[arg(long, value_name = "PRIORITY")]
         priority: Option<PriorityArg>,
+        #[command(flatten)]
+        impact: impact::Args,
     },
     /// Enable a rule. This also applies it to videos added while it was disabled.
     #[command(after_help = examples!("rules enable Dailies"))]
@@ -198,6 +201,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             name,
             preset,
             priority,
+            impact,
         } => {
             let filter = Some(which.filter()).filter(|filter| !filter.is_empty());
             let change = ProxyRuleChange {
@@ -207,10 +211,28 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 priority: priority.map(Into::into),
                 ..ProxyRuleChange::default()
             };
-            set(shared, &client, &rule, change).await
+            set(shared, &client, &rule, change, impact).await
         }
-        Rules::Enable { rule } => set(shared, &client, &rule, turned(true)).await,
-        Rules::Disable { rule } => set(shared, &client, &rule, turned(false)).await,
+        Rules::Enable { rule } => {
+            set(
+                shared,
+                &client,
+                &rule,
+                turned(true),
+                impact::Args::default(),
+            )
+            .await
+        }
+        Rules::Disable { rule } => {
+            set(
+                shared,
+                &client,
+                &rule,
+                turned(false),
+                impact::Args::default(),
+            )
+            .await
+        }
         Rules::Rm { rule } => {
             let rule = find(&client, &rule).await?;
             client.delete(&format!("/rules/{}", rule.id)).await?;
@@ -259,8 +281,12 @@ async fn set(
     client: &Client,
     name: &str,
     change: ProxyRuleChange,
+    impact: impact::Args,
 ) -> Result<(), Error> {
     let path = format!("/rules/{}", find(client, name).await?.id);
+    if !impact.announce(shared, client, &path, &change).await? {
+        return Ok(());
+    }
     let rule: ProxyRule = client.send_json(Method::PATCH, &path, &change).await?;
     print(shared, &rule, || format!("Updated rule {}", line(&rule)));
     Ok(())

@@ -1,28 +1,23 @@
 //! `reelmesh subclips`: lists, creates, downloads and deletes subclips.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-use api_types::editing::subclip::{NewSubclip, Subclip, SubclipChange, SubclipStatus};
+use api_types::editing::file::FileStatus;
+use api_types::editing::subclip::{NewSubclip, Subclip, SubclipChange};
 use api_types::library::video::Video;
 use clap::Subcommand;
-use protocol::id::{SubclipId, VideoId};
+use protocol::id::SubclipId;
 use reqwest::Method;
 
-use super::download::Target;
+use super::file::{self, Download, Rendered as _, Target, status};
 use super::quality::{self, QualityArgs};
 use super::{export, format, timeline_import};
-use crate::client::{Client, filename_in, unknown};
+use crate::client::Client;
 use crate::library::ls;
 use crate::library::trash_items::report_deleted;
-use crate::output::{self, Interrupt, Part, interruptible};
+use crate::output::{self, Interrupt, interruptible};
 use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, examples, position, table};
-
-/// Time between two polls while a subclip renders.
-const POLL: Duration = Duration::from_millis(100);
-
-const CHANGED: &str = "the subclip was changed while it was being rendered";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -44,7 +39,7 @@ enum Action {
     /// Create a subclip, and optionally download it.
     #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mov", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mov"))]
     Create(CreateArgs),
-    /// Download a subclip, rendering it first if necessary.
+    /// Download a subclip, rendering it first if it has no file or an outdated one.
     ///
     /// If --mode or --preset differs from the subclip's, the subclip is changed and rendered again.
     /// That replaces its file for all users.
@@ -132,37 +127,52 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 async fn create(shared: &Shared, args: CreateArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut video = client.video(&args.video).await?;
-    let file = args.output.as_deref();
-    if file.is_some() {
+    if args.output.is_some() {
         video = Box::pin(client.analysed(&Bars::new(shared), video)).await?;
     }
     let new = new(&args, &video)?;
     crate::library::sequence::print_warnings(&video);
-    let subclip = if let Some(file) = file {
-        Box::pin(save(shared, &client, video.id, &new, file, args.force)).await?
-    } else {
-        let subclip = client.mark(video.id, &new).await?;
-        format::print(shared, subclip.format.as_ref());
-        print_warnings(&subclip.name, &warnings(&subclip));
-        subclip
+    let path = format!("/videos/{}/clips", video.id);
+
+    let Some(output) = &args.output else {
+        let subclip: Subclip = client.post_json(&path, &new).await?;
+        file::announce(shared, &subclip, &[]);
+        report_created(shared, &client, &subclip, None).await;
+        return Ok(());
     };
+
+    let mut interrupt = Interrupt::listen();
+    let download = Download::open(output, args.force)?;
+    // Not interruptible: the rollback needs the id in the response.
+    let subclip: Subclip = client.post_json(&path, &new).await?;
+    let created = [subclip.path()];
+    let work = async {
+        let subclip = file::follow(shared, &client, &Bars::new(shared), subclip).await?;
+        Ok((download.save(&client, &subclip).await?, subclip))
+    };
+    let (saved, subclip) = match interrupt.guard(Box::pin(work)).await {
+        Ok(done) => done,
+        Err(error) => return Err(client.roll_back(&mut interrupt, &created, error).await),
+    };
+
+    report_created(shared, &client, &subclip, Some(&saved)).await;
+    file::report_saved(shared, &saved, None);
+    Ok(())
+}
+
+async fn report_created(shared: &Shared, client: &Client, subclip: &Subclip, file: Option<&Path>) {
     if shared.json {
         output::report(file, crate::json!(subclip));
-    } else {
-        let (points, frames) = (
-            points(&subclip),
-            table::count(subclip.duration_frames, "frame"),
-        );
-        let (name, url) = (&subclip.name, url(&client, &subclip).await);
-        output::report(
-            file,
-            format!("Created subclip {name:?}: {points}, {frames}.\n{url}"),
-        );
-        if let Some(path) = file {
-            output::report(file, format!("Downloaded to {}.", output::name(path)));
-        }
+        return;
     }
-    Ok(())
+
+    let (name, points) = (&subclip.name, points(subclip));
+    let frames = table::count(subclip.duration_frames, "frame");
+    let url = url(client, subclip).await;
+    output::report(
+        file,
+        format!("Created subclip {name:?}: {points}, {frames}.\n{url}"),
+    );
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -185,7 +195,7 @@ async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
                     subclip.duration_frames.to_string(),
                     status(subclip),
                     subclip.id.to_string(),
-                    format::cell(subclip.format.as_ref()),
+                    format::cell(subclip.file.format.as_ref()),
                 ]);
             }
         }
@@ -214,13 +224,14 @@ async fn show(shared: &Shared, id: SubclipId) -> Result<(), Error> {
         ("range", points(&subclip)),
         ("frames", subclip.duration_frames.to_string()),
         ("mode", quality::name(&subclip)),
-        ("format", format::cell(subclip.format.as_ref())),
+        ("format", format::cell(subclip.file.format.as_ref())),
         ("method", subclip.made_by.clone()),
         ("status", status(&subclip)),
+        ("outdated", file::why_outdated(&subclip.file)),
         ("created", table::time(subclip.created_at)),
         ("url", url(&client, &subclip).await),
     ];
-    print_warnings(&subclip.name, &warnings(&subclip));
+    file::print_warnings(&subclip, &[]);
     table::details(shared, &subclip, &fields);
     Ok(())
 }
@@ -234,8 +245,10 @@ async fn download(
     let client = Client::new(shared)?;
     let path = format!("/clips/{id}");
     let mut subclip: Subclip = client.fetch(&path, &[]).await?;
+    let download = Download::open(&target.output, target.force)?;
+
     // A subclip without a file shows `smart`, although it would get the default format.
-    let is_virtual = subclip.status == SubclipStatus::Virtual;
+    let is_virtual = subclip.file.status == FileStatus::Virtual;
     if !choice.accepts(&subclip) || (is_virtual && choice.mode().is_some()) {
         let change = SubclipChange {
             mode: choice.mode(),
@@ -245,101 +258,36 @@ async fn download(
         };
         subclip = client.send_json(Method::PATCH, &path, &change).await?;
     }
-    // Rendering may need a permission that downloading doesn't.
-    if matches!(
-        subclip.status,
-        SubclipStatus::Virtual | SubclipStatus::Failed
-    ) {
-        subclip = client.post_json(&format!("{path}/render"), &()).await?;
+
+    // Rendering needs a permission that downloading doesn't. Without it, the user gets the outdated
+    // file with a warning.
+    let has_none = matches!(
+        subclip.file.status,
+        FileStatus::Virtual | FileStatus::Failed
+    );
+    if has_none || subclip.file.outdated {
+        match client.post_json(&format!("{path}/render"), &()).await {
+            Err(error) if !has_none && error.code() == "forbidden" => {}
+            rendering => subclip = rendering?,
+        }
     }
-    let subclip = Box::pin(follow_render(shared, &client, subclip)).await?;
+
+    let subclip = file::follow(shared, &client, &Bars::new(shared), subclip).await?;
     if !choice.accepts(&subclip) {
-        return Err(Error::new(Kind::Failed, CHANGED).hint("run the command again"));
+        let message = "the subclip was changed while it was being rendered";
+        return Err(Error::new(Kind::Failed, message).hint("run the command again"));
     }
-    let source = format!("/clips/{id}/download");
-    let name = timeline_import::files::plain(&client.filename(&source).await?);
-    let file = target.save(&client, &source, &name).await?;
-    if shared.json {
-        let value = crate::json!({ "file": file, "clip": subclip });
-        output::report(Some(&file), value);
-    } else {
-        output::report(
-            Some(&file),
-            format!("Downloaded to {}.", output::name(&file)),
-        );
-    }
+    let saved = download.save(&client, &subclip).await?;
+
+    let json = crate::json!({ "file": saved, "clip": subclip });
+    file::report_saved(shared, &saved, Some(json));
     Ok(())
-}
-
-/// Waits until the subclip is rendered. Prints its format and its warnings before the render, and
-/// its format and any new warnings afterwards.
-async fn follow_render(
-    shared: &Shared,
-    client: &Client,
-    subclip: Subclip,
-) -> Result<Subclip, Error> {
-    let mut printed = Vec::new();
-    if subclip.status != SubclipStatus::Ready {
-        format::print_expected(shared, subclip.format.as_ref());
-        printed = warnings(&subclip);
-        print_warnings(&subclip.name, &printed);
-    }
-
-    let subclip = client.wait_for_subclip(&Bars::new(shared), subclip).await?;
-    format::print(shared, subclip.format.as_ref());
-    let mut added = warnings(&subclip);
-    added.retain(|warning| !printed.contains(warning));
-    print_warnings(&subclip.name, &added);
-    Ok(subclip)
-}
-
-fn warnings(subclip: &Subclip) -> Vec<String> {
-    format::warnings(&subclip.warnings, subclip.format.as_ref())
-}
-
-/// Prints the `warnings` of the subclip, proxy or string-out `name` to standard error.
-pub(super) fn print_warnings(name: &str, warnings: &[String]) {
-    for warning in warnings {
-        print_notice(&table::printable(&format!("Warning: {name}: {warning}")));
-    }
 }
 
 /// The subclip's address in the web UI.
 async fn url(client: &Client, subclip: &Subclip) -> String {
     let base = client.page_url().await;
     format!("{base}/videos/{}?clip={}", subclip.video_id, subclip.id)
-}
-
-/// Creates, renders and downloads a subclip. If that fails, the subclip is deleted again.
-async fn save(
-    shared: &Shared,
-    client: &Client,
-    video: VideoId,
-    new: &NewSubclip,
-    file: &Path,
-    force: bool,
-) -> Result<Subclip, Error> {
-    let mut interrupt = Interrupt::listen();
-    let mut part = Part::named(file, force)?;
-    // Not interruptible: the rollback needs the id in the response.
-    let subclip = client.mark(video, new).await?;
-    let path = format!("/clips/{}", subclip.id);
-    let work = async {
-        let subclip = follow_render(shared, client, subclip).await?;
-        let source = format!("{path}/download");
-        let headers = client
-            .download_observed(&source, &mut part, &mut |_| ())
-            .await?;
-        if let Some(name) = filename_in(&headers) {
-            format::check_zip(file, &name)?;
-        }
-        part.commit()?;
-        Ok(subclip)
-    };
-    match interrupt.guard(Box::pin(work)).await {
-        Ok(subclip) => Ok(subclip),
-        Err(error) => Err(client.roll_back(&mut interrupt, &[path], error).await),
-    }
 }
 
 fn new(args: &CreateArgs, video: &Video) -> Result<NewSubclip, Error> {
@@ -383,29 +331,6 @@ fn points(subclip: &Subclip) -> String {
     }
 }
 
-fn status(subclip: &Subclip) -> String {
-    if let Some(status) = unknown::value(subclip.id, "status") {
-        return status;
-    }
-
-    match subclip.status {
-        SubclipStatus::Virtual => "not rendered".to_owned(),
-        SubclipStatus::Queued => "queued".to_owned(),
-        SubclipStatus::Rendering => {
-            format!("rendering {}", table::percent(subclip.progress_permille))
-        }
-        SubclipStatus::Ready => match subclip.size_bytes {
-            Some(size_bytes) => format!("ready, {}", table::bytes(size_bytes)),
-            None => "ready".to_owned(),
-        },
-        SubclipStatus::Failed => {
-            let error = subclip.error.as_ref();
-            let message = error.map_or("", |error| error.message.as_str());
-            format!("failed: {message}")
-        }
-    }
-}
-
 /// Formats a subclip as one line.
 pub(crate) fn line(subclip: &Subclip) -> String {
     let Subclip { id, name, .. } = subclip;
@@ -413,44 +338,18 @@ pub(crate) fn line(subclip: &Subclip) -> String {
 }
 
 impl Client {
-    async fn mark(&self, video: VideoId, new: &NewSubclip) -> Result<Subclip, Error> {
-        let path = format!("/videos/{video}/clips");
-        self.send_json(Method::POST, &path, new).await
-    }
-
     /// Waits until the subclip is rendered, and prints its warnings.
     pub(crate) async fn rendered(&self, bars: &Bars, subclip: Subclip) -> Result<Subclip, Error> {
-        let subclip = self.wait_for_subclip(bars, subclip).await?;
-        print_warnings(&subclip.name, &warnings(&subclip));
+        let subclip = file::wait(self, bars, subclip, None).await?;
+        file::print_warnings(&subclip, &[]);
         Ok(subclip)
-    }
-
-    async fn wait_for_subclip(&self, bars: &Bars, mut subclip: Subclip) -> Result<Subclip, Error> {
-        loop {
-            match subclip.status {
-                SubclipStatus::Ready => return Ok(subclip),
-                SubclipStatus::Failed | SubclipStatus::Virtual => {
-                    let message = subclip.error.map(|error| error.message);
-                    let message = message.unwrap_or_else(|| CHANGED.to_owned());
-                    return Err(Error::new(Kind::Failed, message));
-                }
-                SubclipStatus::Queued | SubclipStatus::Rendering => {}
-            }
-            bars.waiting(
-                &subclip.name,
-                subclip.progress_permille,
-                &subclip.waiting_because,
-            );
-            tokio::time::sleep(POLL).await;
-            subclip = self
-                .fetch_with_retry(&format!("/clips/{}", subclip.id), &[])
-                .await?;
-        }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use api_types::editing::file::FileState;
+    use protocol::id::VideoId;
     use protocol::subclip::Mode;
     use protocol::time::Timestamp;
     use uuid::Uuid;
@@ -479,10 +378,6 @@ mod tests {
             needs_original_permission: false,
             preset: None,
             made_by: String::new(),
-            format: None,
-            status: SubclipStatus::Virtual,
-            progress_permille: 0,
-            waiting_because: Vec::new(),
             in_frame: 10,
             out_frame: 40,
             in_frame_number: None,
@@ -491,18 +386,16 @@ mod tests {
             out_timecode: Some("01:00:01;10".to_owned()),
             duration_frames: 30,
             hls_url: None,
-            size_bytes: None,
             created_at: Timestamp::default(),
-            error: None,
-            warnings: Vec::new(),
+            file: FileState::default(),
         };
         let id = "00000000-0000-0000-0000-000000000001";
         assert_eq!(
             line(&subclip),
             format!("take 3: 01:00:00;10 to 01:00:01;10, not rendered ({id})")
         );
-        subclip.status = SubclipStatus::Ready;
-        subclip.size_bytes = Some(2048);
+        subclip.file.status = FileStatus::Ready;
+        subclip.file.size_bytes = Some(2048);
         subclip.in_timecode = None;
         assert_eq!(
             line(&subclip),

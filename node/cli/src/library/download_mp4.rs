@@ -1,18 +1,24 @@
-//! `reelmesh download --mp4`: downloads videos as MP4 files that are remuxed from a rendition.
+//! `reelmesh download --mp4`: downloads videos as MP4 files that look as they do in the player.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use api_types::editing::file::FileStatus;
+use api_types::editing::proxy::{NewProxy, Proxies, Proxy};
 use api_types::library::video::Video;
 use protocol::name;
 use protocol::search::MediaKind;
 
 use super::sequence;
 use crate::client::Client;
+use crate::editing::file::{self, Rendered as _};
 use crate::missing::{self, Missing};
-use crate::output::{self, Folder, Part};
+use crate::output::{self, Destination};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared};
+
+/// The preset whose files have a video's LUT and grade, which its renditions lack.
+const PRESET: &str = "h264";
 
 /// The options of the download.
 #[derive(Debug)]
@@ -63,30 +69,17 @@ impl Download<'_> {
         video: &Video,
         name: &str,
     ) -> Result<(), Error> {
-        let folder = output::is_folder(self.output).then(|| Folder::new(self.output, self.force));
-        let (path, mut part) = match &folder {
-            Some(folder) => (self.output.join(name), folder.stage(name)?),
-            None => (
-                self.output.to_owned(),
-                Part::named(self.output, self.force)?,
-            ),
-        };
-        let query = self.rendition.map(|name| format!("?rendition={name}"));
-        let source = format!("/videos/{}/mp4{}", video.id, query.unwrap_or_default());
-        // Only the response's header is read, for the length of the progress bar.
-        let size_bytes = client.open_from(&source, 0, "").await?.content_length();
-        let progress = Progress::new(bars, &path, name, size_bytes.unwrap_or(0));
-        let mut see = |bytes: &[u8]| {
-            progress.advance(bytes.len() as u64);
-        };
-        let downloaded = client.download_observed(&source, &mut part, &mut see).await;
+        let destination = Destination::open(self.output, self.force)?;
+        let source = Box::pin(self.source(client, bars, video)).await?;
+
+        let size_bytes = client.size_of(&source).await?;
+        let progress = Progress::new(bars, &self.output.join(name), name, size_bytes);
+        let saved = destination
+            .save(client, &source, name, Some(&progress))
+            .await;
         progress.clear();
-        downloaded?;
-        let size_bytes = part.size_bytes();
-        match folder {
-            Some(folder) => drop(folder.commit(vec![part]).await?),
-            None => part.commit()?,
-        }
+        let (path, size_bytes) = saved?;
+
         let line = if shared.json {
             serde_json::json!({ "video": video.id, "file": path, "size_bytes": size_bytes })
                 .to_string()
@@ -98,6 +91,54 @@ impl Download<'_> {
         output::report(Some(&path), line);
         Ok(())
     }
+
+    /// The API path of the video's MP4 file.
+    async fn source(&self, client: &Client, bars: &Bars, video: &Video) -> Result<String, Error> {
+        let transform = video.colour_transform.as_ref();
+        let has_look =
+            transform.is_some_and(|it| it.colour_transform != "off" || it.grade.is_some());
+
+        if has_look && video.kind != Some(MediaKind::Still) {
+            if self.rendition.is_none()
+                && let Some(proxy) = review_file(client, video).await?
+            {
+                let proxy = file::wait(client, bars, proxy, Some(bars.status_line())).await?;
+                return Ok(format!("{}/download", proxy.path()));
+            }
+            bars.warn(&format!(
+                "{}: This MP4 file lacks the LUT or grade that the player shows. An editor can render them with `reelmesh proxies create --preset {PRESET}`.",
+                video.filename
+            ));
+        }
+
+        let query = self.rendition.map(|name| format!("?rendition={name}"));
+        Ok(format!(
+            "/videos/{}/mp4{}",
+            video.id,
+            query.unwrap_or_default()
+        ))
+    }
+}
+
+/// The video's current review file, which is requested if necessary; `None` if the node refuses
+/// that, or if the original is in a cold archive.
+async fn review_file(client: &Client, video: &Video) -> Result<Option<Proxy>, Error> {
+    let path = format!("/videos/{}/proxies", video.id);
+    let new = NewProxy {
+        preset: Some(PRESET.to_owned()),
+    };
+    if !video.archive.as_ref().is_some_and(|it| it.is_cold) {
+        match client.post_json(&path, &new).await {
+            // A viewer can't request the file, but an editor may have done so.
+            Err(error) if error.kind() != Kind::Unreachable => {}
+            requested => return requested.map(Some),
+        }
+    }
+
+    let all: Proxies = client.fetch(&path, &[]).await?;
+    Ok(all.items.into_iter().rfind(|proxy| {
+        proxy.preset == PRESET && proxy.file.status == FileStatus::Ready && !proxy.file.outdated
+    }))
 }
 
 /// Validates the name of a rendition, which becomes part of a URL.

@@ -7,7 +7,7 @@
 )]
 
 use catalog::Catalog;
-use catalog::editing::proxy::{Proxy, Status};
+use catalog::editing::proxy::Proxy;
 use catalog::editing::stringout::timeline::kind_of;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
@@ -259,11 +259,12 @@ fn recording(catalog: &Catalog, video: &Video) -> Option<(Recording, Vec<Link>)>
     Some((recording, links))
 }
 
+/// The newest edit proxy that has a file, even if that is outdated.
 pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> {
     let finished = catalog
         .proxies_of_video(video)
         .filter(|proxy| proxy.preset.is_for_editing())
-        .filter(|proxy| catalog.status_of_proxy(proxy) == Status::Ready);
+        .filter(|proxy| catalog.file_of_proxy(proxy).is_some());
     finished.last().map(AsRef::as_ref)
 }
 

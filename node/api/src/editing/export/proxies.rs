@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout_at};
 use tracing::debug;
 
 use super::model::Exported;
-use crate::editing::proxy::RenderedProxy;
+use crate::editing::file::RenderedFile;
 use crate::state::Api;
 
 /// Number of manifests that are read concurrently.
@@ -21,9 +21,9 @@ const PARALLEL: usize = 32;
 /// Time limit for all manifests, so that a site can export while the origin is unreachable.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Replaces the description of each original with that of its proxy. Returns a warning if a
-/// manifest can't be read.
-pub(super) async fn describe(api: &Api, exported: &mut [Exported]) -> Option<String> {
+/// Replaces the description of each original with that of its proxy. Returns warnings about the
+/// proxies that are outdated, and those whose manifests can't be read.
+pub(super) async fn describe(api: &Api, exported: &mut [Exported]) -> Vec<String> {
     let deadline = Instant::now() + TIMEOUT;
     let proxies: Vec<Option<ProxyId>> = exported.iter().map(|one| one.proxy).collect();
     let probes = stream::iter(proxies).map(|proxy| read_probe(api, proxy, deadline));
@@ -38,22 +38,41 @@ pub(super) async fn describe(api: &Api, exported: &mut [Exported]) -> Option<Str
         }
     }
 
-    (!unread.is_empty()).then(|| {
-        format!(
+    let outdated: Vec<&str> = api.catalog.read(|catalog| {
+        let is_outdated = |id| {
+            let file = catalog.proxy(id).and_then(|it| catalog.file_of_proxy(it));
+            file.is_some_and(|file| catalog.is_outdated(file.id))
+        };
+        let outdated = exported
+            .iter()
+            .filter(|it| it.proxy.is_some_and(is_outdated));
+        outdated.map(|one| one.source.filename.as_str()).collect()
+    });
+
+    let mut warnings = Vec::new();
+    if !unread.is_empty() {
+        warnings.push(format!(
             "These edit proxies could not be read, so the export has the audio tracks of their originals: {}. If they don't link, export again later.",
             unread.join(", ")
-        )
-    })
+        ));
+    }
+    if !outdated.is_empty() {
+        warnings.push(format!(
+            "The export links to these outdated edit proxies: {}. To update them, create them again.",
+            outdated.join(", ")
+        ));
+    }
+    warnings
 }
 
 async fn read_probe(api: &Api, proxy: Option<ProxyId>, deadline: Instant) -> Option<Probe> {
     let proxy = proxy?;
     // The export's warning reports a timeout.
-    match timeout_at(deadline, RenderedProxy::of(api, proxy))
+    match timeout_at(deadline, RenderedFile::of_proxy(api, proxy))
         .await
         .ok()?
     {
-        Ok(rendered) => Some(rendered.proxy.facts),
+        Ok(rendered) => rendered.manifest.proxy.map(|proxy| proxy.facts),
         Err(error) => {
             debug!(%proxy, ?error, "cannot read the manifest of an edit proxy");
             None

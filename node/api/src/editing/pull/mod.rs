@@ -32,6 +32,7 @@ use self::events::{Cause, Cut};
 use self::plan::{Content, Plan};
 use self::progress::Progress;
 use crate::access::permissions::Access;
+use crate::editing::file;
 use crate::error::Error;
 use crate::render::estimate::Estimator;
 use crate::render::stalled;
@@ -72,7 +73,7 @@ pub(crate) async fn create(
     }
 
     for lost in snapshot.progress.iter().filter_map(|it| it.lost) {
-        download::discard(&api, lost).await;
+        file::discard(&api, lost).await;
     }
     let commands = snapshot.commands(&api, request.finished_files.is_none());
     let mut hold = None;

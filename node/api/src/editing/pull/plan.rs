@@ -14,7 +14,6 @@ use api_types::editing::pull::{
 };
 use catalog::Catalog;
 use catalog::access::users::Permission;
-use catalog::editing::pull::Status;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use media::interchange::reel;
@@ -25,7 +24,7 @@ use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::preset::template::Values;
 use protocol::subclip::Clock;
-use worker::jobs::subclip::method::can_pull;
+use worker::jobs::file::method::can_pull;
 
 use super::events::{Cause, Cut, Event};
 use super::invalid;
@@ -337,8 +336,8 @@ impl VideoPlanner<'_> {
         let Content::Movie(Some(generation)) = &file.content else {
             return false;
         };
-        let status = self.catalog.status_of_pulled_file(generation);
-        matches!(status, Status::Failed(failure) if is_avoidable(&failure))
+        let failure = self.catalog.failure_of_file(generation.id);
+        failure.is_some_and(|failure| is_avoidable(&failure))
     }
 
     fn file(&self, content: Content, frames: FrameRange, events: Vec<usize>) -> File {

@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 
 use api_types::Page;
 use api_types::editing::stringout::{NewStringout, Stringout, StringoutChange};
-use api_types::editing::subclip::SubclipStatus;
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -277,15 +276,12 @@ fn shown(api: &Api, id: StringoutId) -> Result<Json<Stringout>, Error> {
         .read(|catalog| Some(view::stringout::with_items(catalog, catalog.stringout(id)?)));
     let mut stringout = found.ok_or_else(|| Error::stringout_not_found(id))?;
 
-    if matches!(
-        stringout.status,
-        SubclipStatus::Queued | SubclipStatus::Rendering
-    ) {
+    if stringout.file.status.is_pending() {
         let timeline = TimelineId::Stringout(id);
         let files = api
             .catalog
             .read(|catalog| catalog.generations_of_timeline(timeline));
-        stringout.waiting_because = stalled::explain_files(api, &files);
+        stringout.file.waiting_because = stalled::explain_files(api, &files);
     }
     Ok(Json(stringout))
 }

@@ -10,6 +10,7 @@ use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::editing::bulk_add::Addition;
+use catalog::editing::file::Reference;
 use catalog::{Catalog, Command, Stamp};
 use node_base::runtime::blocking;
 use protocol::id::{SubclipId, VideoId};
@@ -185,7 +186,7 @@ impl Draft {
         Ok((subclip, event.new_markers))
     }
 
-    /// Queues a render of the subclip unless it already has a file in the requested format.
+    /// Queues a render of the subclip unless it has a current file in the requested format.
     fn render(&mut self, access: &Access, video: VideoId, subclip: SubclipId) -> Result<(), Error> {
         let (choice, warning) = match &self.choice {
             Some(choice) => (choice.clone(), None),
@@ -199,7 +200,8 @@ impl Draft {
         self.warning = self.warning.take().or(warning);
 
         let same = known.filter(|it| choice.is_of(&self.catalog, it));
-        if same.is_some_and(|it| it.failure.is_none() && it.rendered.or(it.rendering).is_some()) {
+        let has_file = same.is_some_and(|it| it.rendered.or(it.rendering).is_some());
+        if has_file && !self.catalog.needs_render(Reference::Subclip(subclip)) {
             return Ok(());
         }
 

@@ -21,6 +21,7 @@ use serde::Deserialize;
 use super::candidates::CandidateVideos;
 use crate::access::permissions::Access;
 use crate::editing::grade::{place, unusable};
+use crate::editing::impact;
 use crate::error::{Error, sentence};
 use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
@@ -113,12 +114,14 @@ pub(crate) async fn import_grades(
         (grades, commands)
     });
     let changed_videos = commands.len() as u64;
+    let files = impact::of(&api, caller, commands.clone()).await?;
     if !query.dry_run {
         api.catalog.propose_difference(caller, commands).await?;
     }
     Ok(Json(GradeImport {
         grades,
         changed_videos,
+        files,
     }))
 }
 

@@ -11,12 +11,14 @@ use protocol::review_link::Download;
 
 use super::link::Guest;
 use super::timeline;
-use crate::editing::{colour_transform, proxy, subclip};
+use crate::editing::colour_transform;
+use crate::editing::file::{Recipient, RenderedFile};
 use crate::error::{Blocked, Error};
 use crate::library::sequence::is_sequence;
 use crate::library::{original, thumbnail};
 use crate::playback::mp4;
 use crate::state::Api;
+use crate::view::file::Files;
 
 /// Get a poster image
 #[utoipa::path(get, path = "/r/{link}/videos/{video}/thumbnail", tag = "guests",
@@ -93,21 +95,17 @@ pub(super) async fn proxy(
     let id: ProxyId = guest.named("proxy")?;
     let found = api.catalog.read(|catalog| {
         let proxy = catalog.proxy(id)?;
-        Some((proxy.video, catalog.offers_proxy(&guest.review_link, proxy)))
+        let is_offered = catalog.offers_proxy(&guest.review_link, proxy);
+        Some((proxy.video, catalog.video(proxy.video)?.stem(), is_offered))
     });
-    let (video, is_offered) = found.ok_or_else(|| Error::proxy_not_found(id))?;
+    let (video, stem, is_offered) = found.ok_or_else(|| Error::proxy_not_found(id))?;
     guest.check_download(&api, Download::Proxy, video)?;
     if !is_offered {
         return Err(Error::proxy_not_found(id));
     }
 
-    let made = proxy::RenderedProxy::of(&api, id).await?;
-    let response = made.send(&api, &headers).await?;
-    if made.counts_as_original {
-        let status = response.status();
-        guest.record_download(&api, video, &headers, status).await?;
-    }
-    Ok(response)
+    let file = RenderedFile::of_proxy(&api, id).await?;
+    guest.download(&api, &file, &stem, &headers).await
 }
 
 /// Download a subclip
@@ -128,12 +126,13 @@ pub(super) async fn subclip(
     });
     let found = found.ok_or_else(|| Error::subclip_not_found(id))?;
 
-    let response = subclip::send(&api, &found, subclip::Recipient::Guest, &headers).await?;
-    if api.catalog.read(|it| it.counts_as_original(&found)) {
-        let (video, status) = (found.video, response.status());
-        guest.record_download(&api, video, &headers, status).await?;
-    }
-    Ok(response)
+    let (generation, is_original) = api.catalog.read(|catalog| {
+        let generation = Files::of_subclip(catalog, &found).download();
+        (generation, catalog.counts_as_original(&found))
+    });
+    let mut file = RenderedFile::open(&api, &generation?).await?;
+    file.counts_as_original = is_original;
+    guest.download(&api, &file, &found.name, &headers).await
 }
 
 /// Download a video, a string-out or a restricted subclip as an MP4
@@ -167,6 +166,21 @@ pub(super) async fn download_shared_mp4(
 impl Guest {
     pub(super) fn mp4_url(&self, id: VideoId) -> String {
         format!("{}/files/mp4/{id}", self.path)
+    }
+
+    async fn download(
+        &self,
+        api: &Api,
+        file: &RenderedFile,
+        stem: &str,
+        headers: &HeaderMap,
+    ) -> Result<Response, Error> {
+        let response = file.send(api, Recipient::Guest, stem, headers).await?;
+        if file.counts_as_original {
+            self.record_download(api, file.video, headers, response.status())
+                .await?;
+        }
+        Ok(response)
     }
 
     /// Adds the download of an original of `video` to the audit log, if the response starts one.

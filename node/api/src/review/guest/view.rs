@@ -308,16 +308,22 @@ fn files(
         name,
         size_bytes,
         url: format!("{}/files/{}/{id}", guest.path, kind.as_str()),
+        outdated: false,
     };
+    let rendered = |kind, id, name, generation: Option<GenerationId>| {
+        let generation = catalog.generation(generation?)?;
+        Some(body::ReviewFile {
+            outdated: catalog.is_outdated(generation.id),
+            ..file(kind, id, name, view::file::size_bytes(generation))
+        })
+    };
+
     let mut files = Vec::new();
     if let Some(subclip) = subclip.and_then(|subclip| catalog.subclip(subclip)) {
         // A link to a subclip never offers the whole video.
-        let rendered = subclip.rendered.and_then(|id| catalog.generation(id));
-        let is_offered = catalog.offers_subclip_file(&guest.review_link, subclip);
-        if let Some(rendered) = rendered.filter(|_| is_offered) {
-            let size_bytes = view::size_bytes(rendered);
+        if catalog.offers_subclip_file(&guest.review_link, subclip) {
             let (id, name) = (subclip.id.to_string(), subclip.name.clone());
-            files.push(file(Download::Subclip, id, name, size_bytes));
+            files.extend(rendered(Download::Subclip, id, name, subclip.rendered));
         }
         return files;
     }
@@ -325,15 +331,8 @@ fn files(
         let proxies = catalog.proxies_of_video(video.id);
         let proxies = proxies.filter(|proxy| catalog.offers_proxy(&guest.review_link, proxy));
         files.extend(proxies.filter_map(|proxy| {
-            let rendered = catalog.generation(proxy.rendered?)?;
-            let size_bytes = view::size_bytes(rendered);
             let name = view::proxy_file_name(video, proxy);
-            Some(file(
-                Download::Proxy,
-                proxy.id.to_string(),
-                name,
-                size_bytes,
-            ))
+            rendered(Download::Proxy, proxy.id.to_string(), name, proxy.rendered)
         }));
     }
     if allows(Download::Original) && video.blob.is_some() {

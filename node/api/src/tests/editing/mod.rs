@@ -4,6 +4,7 @@ pub(crate) mod audio_sync;
 pub(crate) mod colour_transforms;
 pub(crate) mod exports;
 pub(crate) mod grades;
+mod outdated;
 pub(crate) mod proxies;
 pub(crate) mod proxy_rules;
 mod pulls;

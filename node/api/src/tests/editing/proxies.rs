@@ -1,6 +1,7 @@
 //! Tests of edit proxies, presets and LUTs.
 
-use api_types::editing::proxy::{Lut, Preset, Presets, Proxies, Proxy, ProxyStatus, Report};
+use api_types::editing::file::FileStatus;
+use api_types::editing::proxy::{Lut, Preset, Presets, Proxies, Proxy, Report};
 use api_types::library::video::{Video, VideoStatus};
 
 use crate::tests::*;
@@ -19,8 +20,12 @@ async fn an_edit_proxy_is_made_downloaded_reported_on_and_removed() {
     assert_eq!(made.status, StatusCode::CREATED);
     let proxy: Proxy = made.json();
     assert_eq!(
-        (proxy.status, proxy.preset_version, proxy.filename.as_str()),
-        (ProxyStatus::Queued, 1, "Reel é.mov")
+        (
+            proxy.file.status,
+            proxy.preset_version,
+            proxy.filename.as_str()
+        ),
+        (FileStatus::Queued, 1, "Reel é.mov")
     );
     let path = format!("/api/v1/proxies/{}", proxy.id);
     let again = make("prores-proxy").await;
@@ -36,8 +41,8 @@ async fn an_edit_proxy_is_made_downloaded_reported_on_and_removed() {
         .await;
     let listed: Proxies = node.get(&proxies).await.json();
     assert_eq!(
-        (listed.total, listed.items[0].status),
-        (1, ProxyStatus::Ready)
+        (listed.total, listed.items[0].file.status),
+        (1, FileStatus::Ready)
     );
 
     let file = node.get(&format!("{path}/download")).await;

@@ -1,9 +1,10 @@
 //! Tests of pulls, and of subclips at original quality.
 
 use api_types::Page;
+use api_types::editing::file::FileStatus;
 use api_types::editing::format::OutputChoices;
 use api_types::editing::pull::{Pull, PullFileKind, PullFileStatus, UNVERIFIED_PATTERNS};
-use api_types::editing::subclip::{Subclip, SubclipStatus};
+use api_types::editing::subclip::Subclip;
 use api_types::library::trash::AuditEntry;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -689,7 +690,7 @@ async fn an_editor_cannot_replace_a_subclip_file_that_they_cannot_download() {
 
     // An editor doesn't lose a file by choosing a format that they can't render.
     let own: Subclip = node.by("editor", "POST", &subclips, new).await.json();
-    assert!(!own.warnings.concat().contains("--mode original"));
+    assert!(!own.file.warnings.concat().contains("--mode original"));
     node.finish_files(video).await;
     let path = format!("/api/v1/clips/{}", own.id);
     let refused = node
@@ -788,7 +789,7 @@ async fn a_sequence_gives_its_original_frames_and_reports_those_it_lacks() {
         r#"{"name":"plate","in_frame":0,"out_frame":2,"original_quality":true,"render":true}"#;
     let path = format!("/api/v1/videos/{video}/clips");
     let subclip: Subclip = node.json(Method::POST, &path, body).await.json();
-    assert_eq!(subclip.status, SubclipStatus::Ready);
+    assert_eq!(subclip.file.status, FileStatus::Ready);
     let archive = node
         .get(&format!("/api/v1/clips/{}/download", subclip.id))
         .await;
@@ -941,8 +942,8 @@ async fn a_loss_that_the_user_did_not_choose_is_a_warning_before_and_after_the_r
     let body = r#"{"in_frame":10,"out_frame":40,"mode":"smart","render":true}"#;
     let path = format!("/api/v1/videos/{video}/clips");
     let subclip: Subclip = node.json(Method::POST, &path, body).await.json();
-    assert_eq!(subclip.warnings, [WARNING]);
-    assert_eq!(subclip.format.unwrap().description, DESCRIPTION);
+    assert_eq!(subclip.file.warnings, [WARNING]);
+    assert_eq!(subclip.file.format.unwrap().description, DESCRIPTION);
 }
 
 #[tokio::test]

@@ -1,7 +1,8 @@
 //! Tests of subclips and their export.
 
 use api_types::Page;
-use api_types::editing::subclip::{Subclip, SubclipStatus};
+use api_types::editing::file::FileStatus;
+use api_types::editing::subclip::Subclip;
 use api_types::library::video::{Video, VideoStatus};
 
 use crate::tests::*;
@@ -25,10 +26,10 @@ async fn a_subclip_is_created_by_frames_or_timecodes_and_deleted_with_its_video(
     assert_eq!(
         (
             subclip.name.as_str(),
-            subclip.status,
+            subclip.file.status,
             subclip.duration_frames
         ),
-        ("Täke 名", SubclipStatus::Virtual, 30)
+        ("Täke 名", FileStatus::Virtual, 30)
     );
     // The source starts at 01:00:00;00.
     assert_eq!(subclip.in_timecode.as_deref(), Some("01:00:00;10"));
@@ -203,14 +204,14 @@ async fn a_subclip_is_rendered_and_downloaded() {
         .check_problem(409, "clip_not_rendered");
     let queued = node.json(Method::POST, &format!("{path}/render"), "").await;
     assert_eq!(queued.status, StatusCode::ACCEPTED);
-    assert_eq!(queued.json::<Subclip>().status, SubclipStatus::Queued);
+    assert_eq!(queued.json::<Subclip>().file.status, FileStatus::Queued);
     let early: Problem = node.get(&download).await.json();
     assert!(early.detail.contains("still rendering"), "{}", early.detail);
     fixture::render(&node.catalog, video, &node.outbox()).await;
     let subclip: Subclip = node.get(&path).await.json();
     assert_eq!(
-        subclip.status,
-        SubclipStatus::Rendering,
+        subclip.file.status,
+        FileStatus::Rendering,
         "not in the origin yet"
     );
     let id = subclip.id;
@@ -218,14 +219,14 @@ async fn a_subclip_is_rendered_and_downloaded() {
         .await;
     let subclip: Subclip = node.get(&path).await.json();
     assert_eq!(
-        (subclip.status, subclip.progress_permille),
-        (SubclipStatus::Ready, 1000)
+        (subclip.file.status, subclip.file.progress_permille),
+        (FileStatus::Ready, 1000)
     );
 
     let answer = node.get(&download).await;
     assert_eq!(answer.status, StatusCode::OK);
     assert_eq!(&answer.body[..], b"these are the bytes of clip");
-    assert_eq!(subclip.size_bytes, Some(answer.body.len() as u64));
+    assert_eq!(subclip.file.size_bytes, Some(answer.body.len() as u64));
     assert_eq!(answer.header("content-type"), "video/mp4");
     assert_eq!(
         answer.header("content-disposition"),

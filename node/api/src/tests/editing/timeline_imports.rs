@@ -1,7 +1,8 @@
 //! Tests of timeline imports that a user previews and confirms.
 
 use api_types::Page;
-use api_types::editing::subclip::{Subclip, SubclipStatus};
+use api_types::editing::file::FileStatus;
+use api_types::editing::subclip::Subclip;
 use api_types::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedSubclips};
 use api_types::library::video::Video;
 use api_types::review::Comment;
@@ -204,7 +205,7 @@ async fn confirmed_cuts_become_subclips_once() {
         (subclip.in_frame, subclip.out_frame, subclip.name.as_str()),
         (0, 52, "take 3")
     );
-    assert_eq!(subclip.status, SubclipStatus::Virtual);
+    assert_eq!(subclip.file.status, FileStatus::Virtual);
     let markers: Page<Comment> = node
         .get(&format!("/api/v1/videos/{video}/markers"))
         .await
@@ -218,8 +219,8 @@ async fn confirmed_cuts_become_subclips_once() {
     let subclip = made.subclips[0].subclip_id.unwrap();
     let subclip: Subclip = node.get(&format!("/api/v1/clips/{subclip}")).await.json();
     assert_eq!(
-        (subclip.status, subclip.mode.as_str()),
-        (SubclipStatus::Queued, "instant")
+        (subclip.file.status, subclip.mode.as_str()),
+        (FileStatus::Queued, "instant")
     );
 }
 

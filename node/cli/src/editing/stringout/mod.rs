@@ -9,7 +9,6 @@ use api_types::Page;
 use api_types::editing::stringout::{
     NewStringout, Stringout, StringoutChange, StringoutItemChange,
 };
-use api_types::editing::subclip::SubclipStatus;
 use clap::Subcommand;
 use media::interchange::fps;
 use protocol::id::StringoutId;
@@ -17,11 +16,11 @@ use protocol::media::{FrameRate, Resolution};
 use reqwest::Method;
 
 use self::selection::Selection;
+use super::file::{print_warnings, status};
 use super::{export, format};
 use crate::access::projects::find_project;
+use crate::client::Client;
 use crate::client::matching::Accept;
-use crate::client::{Client, unknown};
-use crate::editing::subclip::print_warnings;
 use crate::output::interruptible;
 use crate::output::print;
 use crate::{Error, Kind, Shared, examples, table};
@@ -203,19 +202,17 @@ async fn list(shared: &Shared, client: &Client, project: Option<&str>) -> Result
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let one = find(client, name, Accept::Partial).await?;
     let base = client.page_url().await;
-    let error = one.error.as_ref().map(|error| error.message.clone());
     let fields = [
         ("name", one.name.clone()),
         ("id", one.id.to_string()),
         ("format", size_and_rate(&one)),
-        ("file format", format::cell(one.format.as_ref())),
+        ("file format", format::cell(one.file.format.as_ref())),
         ("duration", items::timecode(&one, one.duration_frames)),
         ("status", status(&one)),
-        ("error", error.unwrap_or_default()),
         ("updated", table::time(one.updated_at)),
         ("url", format!("{base}/stringouts/{}", one.id)),
     ];
-    print_warnings(&one.name, &warnings(&one));
+    print_warnings(&one, &[]);
     table::details(shared, &one, &fields);
     if !shared.json && !one.items.is_empty() {
         println!();
@@ -270,27 +267,8 @@ fn report(shared: &Shared, done: &str, stringout: &Stringout) {
     });
 }
 
-fn warnings(stringout: &Stringout) -> Vec<String> {
-    format::warnings(&stringout.warnings, stringout.format.as_ref())
-}
-
 fn size_and_rate(stringout: &Stringout) -> String {
     format!("{}, {} fps", stringout.size, fps(stringout.frame_rate))
-}
-
-fn status(stringout: &Stringout) -> String {
-    if let Some(status) = unknown::value(stringout.id, "status") {
-        return status;
-    }
-
-    let percent = table::percent(stringout.progress_permille);
-    match stringout.status {
-        SubclipStatus::Virtual => "not rendered".to_owned(),
-        SubclipStatus::Queued => "queued".to_owned(),
-        SubclipStatus::Rendering => format!("rendering {percent}"),
-        SubclipStatus::Ready => "ready".to_owned(),
-        SubclipStatus::Failed => "failed".to_owned(),
-    }
 }
 
 fn frame_rate(text: &str) -> Result<FrameRate, &'static str> {
