@@ -225,11 +225,8 @@ test("a review file can be updated when a field changes", { tag: "@long" }, asyn
   await api.patch(`/videos/${id}/fields`, { artist: "Mia" });
   await button(page, "Update").click();
   await expect(button(page, "Update")).toHaveCount(0);
-  await poll(() => api.list(`/videos/${id}/proxies`)).toMatchObject([
-    { outdated: true },
-    { status: "ready", outdated: false },
-  ]);
-  await expect(page.locator(".proxy")).toHaveText([/Outdated/, /frame is held\.\s*Ready/]);
+  await poll(() => api.list(`/videos/${id}/proxies`)).toMatchObject([{ status: "ready", outdated: false }]);
+  await expect(page.locator(".proxy")).toHaveText([/frame is held\.\s*Ready/]);
 });
 
 inEachLayout(() => {

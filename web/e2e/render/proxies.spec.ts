@@ -31,6 +31,46 @@ test("creates proxies for a selection and for a video", async ({ page, api, vide
 });
 
 test(
+  "a new LUT makes a proxy outdated until it is updated",
+  { tag: "@long" },
+  async ({ page, api, videos }) => {
+    await openVideo(page, videos.main);
+    await button(page, "Download").click();
+    await expect(page.getByText("without LUT")).toHaveCount(0);
+    await press(page, "Escape");
+    await button(page, "Proxies").click();
+    await chooseFromMenu(page, "Create proxy", /^H\.264 MP4/);
+    await expect(page.locator(".proxy[data-status=ready]")).toBeVisible();
+    await press(page, "Escape");
+
+    await button(page, "Choose LUT").press("Enter");
+    await page.getByRole("menuitemradio", { name: /S-Log2/ }).press("Enter");
+    await page
+      .getByRole("menuitemradio", { name: "This video Makes 1 rendered file outdated." })
+      .press("Enter");
+
+    await button(page, "Proxies").click();
+    await expectText(page.locator(".proxy"), "Outdated. The LUT has changed.");
+    await button(page, "Update").click();
+    await poll(() => api.list(`/videos/${videos.main.id}/proxies`)).toMatchObject([
+      { status: "ready", outdated: false, lut_name: "s-log2" },
+    ]);
+    await expect(page.locator(".proxy")).toHaveText([/s-log2.*Ready/]);
+    await expect(button(page, "Update")).toHaveCount(0);
+
+    // The node returns the same proxy while its deletion can be undone.
+    await button(page, "Delete H.264 MP4 proxy").click();
+    await expect(page.locator(".proxy")).toHaveCount(0);
+    await chooseFromMenu(page, "Create proxy", /^H\.264 MP4/);
+    await expect(page.locator(".proxy")).toHaveCount(1);
+    await press(page, "Escape");
+
+    await button(page, "Download").click();
+    await expect(page.getByRole("link", { name: /^MP4 with LUT/ })).toHaveAttribute("href", /\/proxies\//);
+  },
+);
+
+test(
   "creates, checks and deletes an edit proxy with the keyboard",
   { tag: "@long" },
   async ({ page, api, videos }) => {

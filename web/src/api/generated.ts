@@ -6976,7 +6976,10 @@ export interface components {
      */
     ChosenFor: "video" | "camera" | "project";
     /** @description A subclip: a range of frames of a video. */
+    FileImpact: { outdated: number; replaced: number };
     Clip: {
+      outdated: boolean;
+      changed_inputs?: string[];
       created_at: components["schemas"]["Timestamp"];
       /** Format: int64 */
       duration_frames: number;
@@ -7852,6 +7855,7 @@ export interface components {
     };
     /** @description The result of importing a file with grades. */
     GradeImport: {
+      files: components["schemas"]["FileImpact"];
       /**
        * Format: int64
        * @description Number of videos that got a different grade, or that would in a dry run.
@@ -11706,7 +11710,7 @@ export interface components {
         progress_permille: number;
         /** @description The project that it belongs to. */
         project: components["schemas"]["ProjectId"];
-        proxy_status?: null | components["schemas"]["ProxyStatus"];
+        proxy_status?: null | components["schemas"]["ClipStatus"];
         /**
          * Format: int32
          * @description Star rating from 1 to 5; 0 if the video is unrated.
@@ -12567,6 +12571,9 @@ export interface components {
     };
     /** @description An edit proxy: a smaller file that an NLE can relink to the original, or a review file. */
     Proxy: {
+      changed_inputs?: string[];
+      lut_name?: string | null;
+      grade?: null | components["schemas"]["Grade"];
       burn_in: components["schemas"]["BurnIn"];
       codec: components["schemas"]["EditCodec"];
       created_at: components["schemas"]["Timestamp"];
@@ -12605,7 +12612,7 @@ export interface components {
       size_bytes?: number | null;
       /** @description Whether the file starts with a slate, which makes it one frame longer than the original. */
       slate: boolean;
-      status: components["schemas"]["ProxyStatus"];
+      status: components["schemas"]["ClipStatus"];
       video_id: components["schemas"]["VideoId"];
       /** @description Why rendering is not progressing, in full sentences. It is always empty in lists and events. */
       waiting_because?: string[];
@@ -13206,6 +13213,7 @@ export interface components {
     };
     /** @description A file that a guest can download. */
     ReviewFile: {
+      outdated: boolean;
       kind: components["schemas"]["Download"];
       name: string;
       /** Format: int64 */
@@ -14957,7 +14965,7 @@ export interface components {
       progress_permille: number;
       /** @description The project that it belongs to. */
       project: components["schemas"]["ProjectId"];
-      proxy_status?: null | components["schemas"]["ProxyStatus"];
+      proxy_status?: null | components["schemas"]["ClipStatus"];
       /**
        * Format: int32
        * @description Star rating from 1 to 5; 0 if the video is unrated.

@@ -312,9 +312,13 @@ function FilmView({ session, state, review, video, film, player, together, visit
         {video.files.length > 0 && (
           <section className="files" aria-label={W.downloads}>
             <h2>{W.downloads}</h2>
-            {video.files.map(({ url, name, size_bytes }) => (
+            {video.files.map(({ url, name, size_bytes, outdated }) => (
               <a key={url} href={url} download={name} onClick={() => void checkDownload(url)}>
-                {name} <span className="hint">{bytes(size_bytes)}</span>
+                {name}{" "}
+                <span className="hint">
+                  {bytes(size_bytes)}
+                  {outdated && ` · ${W.outdatedFile}`}
+                </span>
               </a>
             ))}
           </section>

@@ -29,7 +29,7 @@ export async function takeFiles(all: readonly File[], options = uploadOptions(),
   const video = isWholeDrop && all.length === 1 ? openVideo() : null;
   showLists(files.filter((_, index) => areLists[index]));
   for (const file of grades)
-    await (await import("../editing/grades/api")).importGrades(file, video, options.project);
+    await (await import("../editing/grades/importGrades")).importGrades(file, video, options.project);
 }
 
 /** Drops are listed one at a time, so that a slow disk doesn't change their order. */

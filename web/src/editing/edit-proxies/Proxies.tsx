@@ -3,32 +3,26 @@
 import "./proxies.css";
 import { lazy, Suspense, useLayoutEffect, useRef, useState } from "react";
 import { deleteProxy, proxyUrl } from "./api";
-import type { Preset, EditProxy, OutputFormat, ProxyStatus, Video } from "../../api/types";
+import type { Preset, EditProxy, OutputFormat, Video } from "../../api/types";
 import { ProgressBar } from "../../ui/ProgressBar";
-import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
-import { bytes, percent, quoteCommands } from "../../lib/format";
+import { bytes, quoteCommands } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { TimeLeft } from "../../render/estimates/TimeLeft";
 import { OtherTracks } from "../audio-sync/OtherTracks";
 import { useFormats } from "../formats/api";
 import { otherWarnings } from "../formats/choice";
 import { FormatNote } from "../formats/FormatNote";
+import { Outdated } from "../formats/Outdated";
+import { StatusChip } from "../formats/StatusChip";
 import { OUTPUT } from "../formats/strings";
 import { codecNote, displayName, isMaster, mastersOf } from "./presets";
 import { PROXIES } from "./strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/menus/ActionMenu";
-import { Icon, type IconName } from "../../ui/Icon";
+import { Icon } from "../../ui/Icon";
 import { useEditProxies, type EditProxies } from "./useEditProxies";
 
 const Report = lazy(() => import("./RelinkReport"));
-
-const STATUS_STYLES: Record<ProxyStatus, [Tone, IconName]> = {
-  queued: ["idle", "clock"],
-  rendering: ["busy", "progress"],
-  ready: ["good", "check"],
-  failed: ["bad", "alert"],
-};
 
 export default function Proxies({ video }: { video: Video }) {
   const { can, proxies, presets, usual, isLoaded, error, isCreating, create } = useEditProxies(video);
@@ -65,13 +59,7 @@ export default function Proxies({ video }: { video: Video }) {
       />
     );
   const row = (proxy: EditProxy) => (
-    <ProxyRow
-      key={proxy.id}
-      proxy={proxy}
-      can={can}
-      isReplaced={proxies.some(({ preset, outdated }) => preset === proxy.preset && !outdated)}
-      onRetry={() => create(proxy.preset)}
-    />
+    <ProxyRow key={proxy.id} proxy={proxy} can={can} onRetry={() => create(proxy.preset)} />
   );
   return (
     <div ref={section} className="proxies">
@@ -135,16 +123,14 @@ function describe(preset: Preset, format: OutputFormat | null, isUsual: boolean)
 interface ProxyRowProps {
   proxy: EditProxy;
   can: EditProxies["can"];
-  /** Whether there is a current proxy with the same preset. Updating keeps the outdated one. */
-  isReplaced: boolean;
-  onRetry: () => Promise<boolean>;
+  /** Renders it again. Resolves to the new proxy, if the node accepted the request. */
+  onRetry: () => Promise<EditProxy | null>;
 }
 
-function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
+function ProxyRow({ proxy, can, onRetry }: ProxyRowProps) {
   const [reportOpen, setReportOpen] = useState(false);
   const { id, status, resolution, error } = proxy;
   const preset = displayName(proxy.preset, proxy);
-  const [tone, icon] = STATUS_STYLES[status] ?? UNKNOWN_STYLE;
   const remove = () =>
     deleteWithUndo({
       ids: [id],
@@ -153,15 +139,18 @@ function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
       undo: SHELL.undo,
       failed: PROXIES.deleteFailed,
     });
-  // The new proxy replaces the failed one.
+  // If the preset has changed, the node creates another proxy, which replaces a failed one.
   const retry = async () => {
-    if (await onRetry()) await deleteProxy(id).catch(() => undefined);
+    const requested = await onRetry();
+    if (requested && requested.id !== id && status === "failed") await deleteProxy(id).catch(() => undefined);
   };
   const facts = [
     !proxy.format && codecNote(proxy.preset, proxy),
     resolution && `${resolution.width} × ${resolution.height}`,
     PROXIES.burnIn(proxy.burn_in),
     proxy.slate && PROXIES.slate,
+    proxy.grade && "CDL",
+    proxy.lut_name,
   ];
   return (
     <li className="proxy" data-status={status}>
@@ -175,16 +164,7 @@ function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
             {warning}
           </span>
         ))}
-        {proxy.outdated && (
-          <span className="warn">
-            {PROXIES.outdated}{" "}
-            {can.edit && !isReplaced && (
-              <button className="link" type="button" onClick={() => void onRetry()}>
-                {PROXIES.update}
-              </button>
-            )}
-          </span>
-        )}
+        <Outdated file={proxy} onUpdate={can.edit ? () => void retry() : null} />
         {(status === "queued" || status === "rendering") && (
           <TimeLeft video={proxy.video_id} kind="proxies" id={id} />
         )}
@@ -192,10 +172,7 @@ function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
           <ProgressBar permille={proxy.progress_permille} label={PROXIES.progress(preset)} />
         )}
       </div>
-      <Chip tone={tone} icon={icon}>
-        {PROXIES.states[status] ?? status}
-        {status === "rendering" && <span className="numeric"> {percent(proxy.progress_permille)}</span>}
-      </Chip>
+      <StatusChip file={proxy} names={PROXIES.states} />
       <div className="proxy-actions">
         {status === "ready" && (
           <>

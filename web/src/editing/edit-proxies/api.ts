@@ -42,7 +42,7 @@ export function useReport(proxy: string) {
   return useQuery({
     queryKey: ["report", proxy],
     queryFn: ({ signal }) => request<Report>("GET", `/proxies/${encode(proxy)}/report`, { signal }),
-    // Originals and finished proxies never change.
-    staleTime: Infinity,
+    // A proxy keeps its ID when it is rendered again.
+    gcTime: 0,
   });
 }

@@ -3,6 +3,7 @@
 import { createProxy } from "./api";
 import type { Video } from "../../api/types";
 import { messageOf } from "../../lib/errors";
+import { keep } from "../../lib/undoableDelete";
 
 /** Returns how many were requested, and the first refusal. */
 export async function createProxies(videos: readonly Video[], preset: string) {
@@ -10,7 +11,7 @@ export async function createProxies(videos: readonly Video[], preset: string) {
   let problem: string | null = null;
   for (const { id } of videos) {
     try {
-      await createProxy(id, preset);
+      keep((await createProxy(id, preset)).id);
       requested += 1;
     } catch (error) {
       problem ??= messageOf(error);

@@ -1,7 +1,7 @@
 // Texts about edit proxies.
 
 import { texts } from "../../i18n/language";
-import type { BurnIn, ProxyStatus } from "../../api/types";
+import type { BurnIn } from "../../api/types";
 
 export const PROXIES = texts("PROXIES", {
   title: "Proxies",
@@ -35,7 +35,7 @@ export const PROXIES = texts("PROXIES", {
     rendering: "Rendering",
     ready: "Ready",
     failed: "Failed",
-  } satisfies Record<ProxyStatus, string>,
+  },
   progress: (name: string) => `Progress: ${name}`,
   downloadLabel: (name: string, size: string) => `Download ${name} proxy, ${size}`,
   delete: (name: string) => `Delete ${name} proxy`,
@@ -50,8 +50,6 @@ export const PROXIES = texts("PROXIES", {
   mask: "mask",
   logo: "logo",
   slate: "slate",
-  outdated: "Outdated: a value that it shows has changed.",
-  update: "Update",
 } as const);
 
 /** The property that each rule of the report compares. */

@@ -7,6 +7,7 @@ import { downloadArchive } from "../../library/api";
 import { archiveName } from "../../library/downloads/downloads";
 import { SELECTION } from "../../library/selection/strings";
 import { notify } from "../../ui/notify";
+import { OUTPUT } from "../formats/strings";
 import { createProxies } from "./bulk";
 import { codecNote, displayName, isMaster, mastersOf } from "./presets";
 import { usePresetsFor } from "./usePresetsFor";
@@ -26,13 +27,14 @@ export function useBulkProxies(projects: readonly string[], load: () => Promise<
   const download = async () => {
     const videos = await load();
     const ids = videos.map(({ id }) => id);
-    const { files, missing } = await downloadArchive(
+    const { files, missing, outdated } = await downloadArchive(
       ids,
       "proxies",
       SELECTION.proxiesArchive(archiveName(videos)),
     );
     const started = SELECTION.proxiesDownloading(files);
     notify(missing.length > 0 ? `${started} ${SELECTION.archiveLeftOut(missing.length)}` : started);
+    if (outdated.length > 0) notify(OUTPUT.includesOutdated(outdated.length), { tone: "warn" });
   };
   const presetItem = (preset: Preset) => ({
     key: preset.name,

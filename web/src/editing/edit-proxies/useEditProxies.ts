@@ -6,7 +6,7 @@ import { changeProxies, hasChanged, withProxy } from "../../api/events";
 import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
 import { messageOf } from "../../lib/errors";
-import { useDeletedIds } from "../../lib/undoableDelete";
+import { keep, useDeletedIds } from "../../lib/undoableDelete";
 import { usePermissions, type Permissions } from "../../access/permissions";
 import { notify } from "../../ui/notify";
 import { displayName, isMaster } from "./presets";
@@ -22,8 +22,8 @@ export interface EditProxies {
   isLoaded: boolean;
   error: Error | null;
   isCreating: boolean;
-  /** Resolves to whether there is one now. */
-  create: (preset: string) => Promise<boolean>;
+  /** Resolves to the proxy, or to `null` if the node refused it. */
+  create: (preset: string) => Promise<EditProxy | null>;
 }
 
 export function useEditProxies({ id: video, project }: Video): EditProxies {
@@ -33,23 +33,26 @@ export function useEditProxies({ id: video, project }: Video): EditProxies {
   const { presets, usual } = usePresetsFor([project]);
   const hidden = useDeletedIds();
   const [isCreating, setCreating] = useState(false);
-  const create = async (preset: string): Promise<boolean> => {
+  const create = async (preset: string): Promise<EditProxy | null> => {
     setCreating(true);
     try {
       const before = query.data?.items;
-      const known = new Set(before?.map(({ id }) => id));
       const proxy = await createProxy(video, preset);
+      // The node returns a proxy that the user has just deleted, as long as that can be undone.
+      keep(proxy.id);
       changeProxies(client, video, (all) =>
         hasChanged(proxy.id, before, all) ? all : withProxy(all, proxy),
       );
       const [exists, creating] = isMaster(proxy)
         ? [PROXIES.masterExists, PROXIES.creatingMaster]
         : [PROXIES.exists, PROXIES.creating];
-      notify((known.has(proxy.id) ? exists : creating)(displayName(preset, proxy)));
-      return true;
+      const known = before?.find(({ id }) => id === proxy.id);
+      const isKept = known && !known.outdated && known.status !== "failed";
+      notify((isKept ? exists : creating)(displayName(preset, proxy)));
+      return proxy;
     } catch (error) {
       notify(messageOf(error), { tone: "bad" });
-      return false;
+      return null;
     } finally {
       setCreating(false);
     }

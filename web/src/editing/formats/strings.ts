@@ -18,4 +18,26 @@ export const OUTPUT = texts("OUTPUT", {
   videos: (number: number) => count(number, "video"),
   source: (format: string) => `Original: ${format}`,
   file: "Rendered file",
+  outdated: "Outdated.",
+  changedInputs: {
+    source: "Its source has changed.",
+    timecode: "The timecode or reel has changed.",
+    name: "The video’s name has changed.",
+    lut: "The LUT has changed.",
+    grade: "The grade has changed.",
+    audio: "The audio has changed.",
+    fields: "A value that it shows has changed.",
+    subtitles: "The subtitles have changed.",
+    earlier_release: "An earlier release rendered it.",
+  },
+  update: "Update",
+  replaces: (files: number) => `Renders ${count(files, "file")} again.`,
+  outdates: (files: number) => `Makes ${count(files, "rendered file")} outdated.`,
+  includesOutdated: (files: number) =>
+    `The download has ${count(files, "outdated proxy", "outdated proxies")}. Create the proxies again to update them.`,
+  withLut: "MP4 with LUT",
+  withoutLut: "without LUT",
+  renderFirst: "Render it first",
+  lackLut: (videos: number) =>
+    `The MP4 of ${count(videos, "video")} lacks its LUT or grade. To include them, create H.264 MP4 proxies.`,
 } as const);

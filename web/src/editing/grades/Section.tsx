@@ -8,7 +8,7 @@ import type { Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
 import { notify } from "../../ui/notify";
-import { importGrades } from "./api";
+import { importGrades } from "./importGrades";
 import { GRADES as G } from "./strings";
 
 export function Section({ video }: { video: Video }) {

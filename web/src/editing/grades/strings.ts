@@ -18,4 +18,7 @@ export const GRADES = texts("GRADES", {
   applied: (file: string) => `Applied the grade in ${file}.`,
   imported: (file: string, videos: number) => `${file} changed the grade of ${count(videos, "video")}.`,
   skipped: (grades: number, first: string) => `Skipped ${count(grades, "grade")}. ${first}`,
+  confirm: (file: string) => `Import ${file}?`,
+  changes: (videos: number) => `The file changes the grade of ${count(videos, "video")}.`,
+  import: "Import",
 } as const);

@@ -5,6 +5,7 @@ import { useEffect } from "react";
 import { BASE, encode, request, send } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { ChosenFor, ChosenLook, Lut } from "../../api/types";
+import { useImpact } from "../formats/impact";
 
 /** As many as edit software and monitors take. */
 const POINTS = 33;
@@ -48,6 +49,11 @@ export async function addLut(file: File): Promise<Lut> {
   return (await response.json()) as Lut;
 }
 
+/** What choosing `look` would do to rendered files. Without a scope, nothing is asked. */
+export function useLookImpact(video: string, look: string | null, chosen_for: ChosenFor | null): string {
+  return useImpact(`/videos/${encode(video)}/look`, chosen_for && { look, chosen_for });
+}
+
 function putLook(video: string, look: string | null, chosen_for: ChosenFor) {
   return request<ChosenLook | null>("PUT", `/videos/${encode(video)}/look`, { body: { look, chosen_for } });
 }
@@ -64,8 +70,8 @@ export async function chooseLook(
   if (look !== null && chosenFor !== "video" && counts?.chosen_for === "video")
     counts = await putLook(video, null, "video");
   changeVideo(client, video, (old) => ({ ...old, look: counts }));
-  // No event says which other videos have another look now.
-  if (chosenFor !== "video")
-    for (const queryKey of [["video"], ["videos"]]) void client.invalidateQueries({ queryKey });
+  // No event says which other videos have another LUT now, or which files are outdated.
+  const changed = ["proxies", "subclips", ...(chosenFor === "video" ? [] : ["video", "videos"])];
+  for (const key of changed) void client.invalidateQueries({ queryKey: [key] });
   return counts;
 }

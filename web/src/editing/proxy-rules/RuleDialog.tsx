@@ -1,6 +1,7 @@
 // The dialog that adds or edits a proxy rule.
 
 import { Fragment, useId, useState } from "react";
+import { encode } from "../../api/client";
 import { useMe } from "../../access/api";
 import { hasRole } from "../../access/projectRole";
 import { changeRule, createRule, useEstimate } from "./api";
@@ -11,6 +12,7 @@ import { bytes, span } from "../../lib/format";
 import { usePresetsFor } from "../edit-proxies/usePresetsFor";
 import { ACCESS } from "../../access/strings";
 import { PresetOptions } from "../edit-proxies/PresetOptions";
+import { useImpact } from "../formats/impact";
 import { PROXY_RULES as R } from "./strings";
 import { Choice, Choices, Field as FormField } from "../../ui/Field";
 import { FormDialog } from "../../ui/dialogs/FormDialog";
@@ -53,6 +55,7 @@ export function RuleDialog({ draft, onClose }: { draft: Draft; onClose: () => vo
     priority: rule.priority,
   };
   const { project: _, ...changed } = wanted;
+  const impact = useImpact(`/rules/${encode(id ?? "")}`, id && preset !== draft.preset ? { preset } : null);
   return (
     <FormDialog
       title={id ? R.editTitle(draft.name) : R.add}
@@ -111,6 +114,11 @@ export function RuleDialog({ draft, onClose }: { draft: Draft; onClose: () => vo
         onChange={(event) => change({ past: event.currentTarget.checked })}
       />
       {rule.past && <Estimate rule={wanted} />}
+      {impact && (
+        <p className="warn" role="status">
+          {impact}
+        </p>
+      )}
     </FormDialog>
   );
 }

@@ -5,11 +5,10 @@ import { lazy, Suspense, useState, type DragEvent, type KeyboardEvent, type RefO
 import { useQueryClient } from "@tanstack/react-query";
 import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { orderClips, deleteClip, renameClip, renderClip } from "./api";
-import type { Clip, ClipStatus, Video } from "../../api/types";
+import type { Clip, Video } from "../../api/types";
 import { hasKeyboard } from "../../lib/keyboard";
 import { messageOf } from "../../lib/errors";
-import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
-import { bytes, percent } from "../../lib/format";
+import { bytes } from "../../lib/format";
 import { totalBytes } from "../../library/parts";
 import { moveToTrash } from "../../library/trash/moveToTrash";
 import { TimeLeft } from "../../render/estimates/TimeLeft";
@@ -18,25 +17,19 @@ import { notify } from "../../ui/notify";
 import { SUBCLIPS } from "./strings";
 import { PLAYER } from "../../playback/strings";
 import { addToStringout } from "../stringouts/add";
-import { Icon, type IconName } from "../../ui/Icon";
+import { Icon } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
 import type { PlayerHandle } from "../../playback/player/Player";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { hasChosenFormat, otherWarnings } from "../formats/choice";
 import { FormatNote } from "../formats/FormatNote";
 import { choiceLabel } from "../formats/label";
+import { Outdated } from "../formats/Outdated";
+import { StatusChip } from "../formats/StatusChip";
 import { DownloadLink } from "./DownloadLink";
 import { SubclipMenu } from "./SubclipMenu";
 
 const RenderSubclipDialog = lazy(() => import("./RenderSubclipDialog"));
-
-const STATUS_STYLES: Record<ClipStatus, [Tone, IconName]> = {
-  virtual: ["idle", "film"],
-  queued: ["idle", "clock"],
-  rendering: ["busy", "progress"],
-  ready: ["good", "check"],
-  failed: ["bad", "alert"],
-};
 
 interface SubclipsProps {
   video: Video;
@@ -179,9 +172,9 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
   const client = useQueryClient();
   const [renaming, setRenaming] = useState(false);
   const [isChoosingFormat, setChoosingFormat] = useState(false);
-  const [tone, icon] = STATUS_STYLES[clip.status] ?? UNKNOWN_STYLE;
   const needsRender = clip.status === "virtual" || clip.status === "failed";
-  const canChangeFormat = !isAudio && (can.originals || !clip.needs_original_permission);
+  const canReplace = can.edit && (can.originals || !clip.needs_original_permission);
+  const canChangeFormat = !isAudio && canReplace;
   const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
   const showError = (error: unknown) => notify(messageOf(error), { tone: "bad" });
 
@@ -197,10 +190,8 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
       showError(error);
     }
   };
-  const render = () => {
-    if (isAudio) cacheClip(client, clip.video_id, renderClip(clip.id)).catch(showError);
-    else setChoosingFormat(true);
-  };
+  const renderAsIs = () => void cacheClip(client, clip.video_id, renderClip(clip.id)).catch(showError);
+  const render = () => (isAudio ? renderAsIs() : setChoosingFormat(true));
   const remove = () =>
     moveToTrash("subclip", [clip.id], {
       can,
@@ -286,6 +277,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
           <TimeLeft video={clip.video_id} kind="subclips" id={clip.id} />
         )}
         {clip.error && <span className="bad">{clip.error.message}</span>}
+        <Outdated file={clip} onUpdate={canReplace ? renderAsIs : null} />
         {hasChosenFormat(clip) && <FormatNote format={clip.format} label={choiceLabel(clip)} />}
         {otherWarnings(clip.warnings, clip.format).map((warning) => (
           <span key={warning} className="warn">
@@ -293,12 +285,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
           </span>
         ))}
       </div>
-      <Chip tone={tone} icon={icon}>
-        {SUBCLIPS.states[clip.status] ?? clip.status}
-        {clip.status === "rendering" && clip.progress_permille !== undefined && (
-          <span className="numeric"> {percent(clip.progress_permille)}</span>
-        )}
-      </Chip>
+      <StatusChip file={clip} names={SUBCLIPS.states} />
       <div className="clip-actions">
         <DownloadLink className="button button-small" clip={clip} can={can} />
         {can.edit && (needsRender || canChangeFormat) && (

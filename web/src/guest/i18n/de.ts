@@ -42,6 +42,7 @@ export default {
   new: "Neu",
   newSince: "Neu seit Ihrem letzten Besuch",
   downloads: "Downloads",
+  outdatedFile: "Veraltet: vor den letzten Änderungen gerendert",
   approve: "Freigeben",
   requestChanges: "Änderungen anfordern",
   isApproved: "Freigegeben",

@@ -40,6 +40,7 @@ export const en = {
   new: "New",
   newSince: "New since your last visit",
   downloads: "Downloads",
+  outdatedFile: "Outdated: rendered before the latest changes",
 
   approve: "Approve",
   requestChanges: "Request changes",

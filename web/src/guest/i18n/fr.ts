@@ -42,6 +42,7 @@ export default {
   new: "Nouveau",
   newSince: "Nouveau depuis votre dernière visite",
   downloads: "Téléchargements",
+  outdatedFile: "Obsolète : rendu avant les dernières modifications",
 
   approve: "Valider",
   requestChanges: "Demander des modifications",

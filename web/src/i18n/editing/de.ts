@@ -106,6 +106,9 @@ export default {
     applied: (file) => `Die Farbkorrektur aus ${file} wurde angewendet.`,
     imported: (file, videos) => `${file} wurde importiert. Geänderte Videos: ${videos}.`,
     skipped: (grades, first) => `Übersprungene Farbkorrekturen: ${grades}. ${first}`,
+    confirm: (file) => `${file} importieren?`,
+    changes: (number) => `Die Datei ändert die Farbkorrektur von ${videos(number)}.`,
+    import: "Importieren",
   },
   LUTS: {
     label: "LUT",
@@ -295,6 +298,28 @@ export default {
     videos,
     source: (format) => `Original: ${format}`,
     file: "Gerenderte Datei",
+    outdated: "Veraltet.",
+    changedInputs: {
+      source: "Die Quelle hat sich geändert.",
+      timecode: "Der Timecode oder der Reel-Name hat sich geändert.",
+      name: "Der Name des Videos hat sich geändert.",
+      lut: "Die LUT hat sich geändert.",
+      grade: "Die Farbkorrektur hat sich geändert.",
+      audio: "Das Audio hat sich geändert.",
+      fields: "Ein eingebrannter Wert hat sich geändert.",
+      subtitles: "Die Untertitel haben sich geändert.",
+      earlier_release: "Eine frühere Version hat die Datei gerendert.",
+    },
+    update: "Aktualisieren",
+    replaces: (number) => `Rendert ${files(number)} neu.`,
+    outdates: (number) => `${n(number, "gerenderte Datei ist", "gerenderte Dateien sind")} danach veraltet.`,
+    includesOutdated: (number) =>
+      `Der Download enthält ${n(number, "veralteten Proxy", "veraltete Proxys")}. Erstellen Sie die Proxys erneut, um sie zu aktualisieren.`,
+    withLut: "MP4 mit LUT",
+    withoutLut: "ohne LUT",
+    renderFirst: "Zuerst rendern",
+    lackLut: (number) =>
+      `Bei ${videos(number)} fehlt im MP4 die LUT oder Farbkorrektur. Erstellen Sie dafür Proxys im Format H.264 MP4.`,
   },
   PULL: {
     open: "Pull…",
@@ -412,8 +437,6 @@ export default {
     mask: "Maske",
     logo: "Logo",
     slate: "Slate",
-    outdated: "Veraltet: Ein eingebrannter Wert hat sich geändert.",
-    update: "Aktualisieren",
   },
   RELINK_RULES,
   REPORT: {

@@ -95,6 +95,9 @@ export default {
     applied: (file) => `L’étalonnage de ${file} a été appliqué.`,
     imported: (file, videos) => `${file} a été importé. Vidéos modifiées : ${videos}.`,
     skipped: (grades, first) => `Étalonnages ignorés : ${grades}. ${first}`,
+    confirm: (file) => `Importer ${file} ?`,
+    changes: (number) => `Le fichier modifie l’étalonnage de ${videos(number)}.`,
+    import: "Importer",
   },
   LUTS: {
     label: "LUT",
@@ -276,6 +279,28 @@ export default {
     videos,
     source: (format) => `Original : ${format}`,
     file: "Fichier rendu",
+    outdated: "Obsolète.",
+    changedInputs: {
+      source: "La source a changé.",
+      timecode: "Le timecode ou le nom de bobine a changé.",
+      name: "Le nom de la vidéo a changé.",
+      lut: "La LUT a changé.",
+      grade: "L’étalonnage a changé.",
+      audio: "L’audio a changé.",
+      fields: "Une valeur affichée a changé.",
+      subtitles: "Les sous-titres ont changé.",
+      earlier_release: "Le rendu provient d’une version antérieure.",
+    },
+    update: "Mettre à jour",
+    replaces: (number) => `Relance le rendu de ${files(number)}.`,
+    outdates: (number) => `Rend ${n(number, "fichier obsolète", "fichiers obsolètes")}.`,
+    includesOutdated: (number) =>
+      `Le téléchargement contient ${n(number, "proxy obsolète", "proxys obsolètes")}. Recréez les proxys pour les mettre à jour.`,
+    withLut: "MP4 avec LUT",
+    withoutLut: "sans LUT",
+    renderFirst: "Lancer d’abord le rendu",
+    lackLut: (number) =>
+      `Le MP4 de ${videos(number)} n’a pas sa LUT ou son étalonnage. Pour les inclure, créez des proxys H.264 MP4.`,
   },
   PULL: {
     open: "Extraire…",
@@ -398,8 +423,6 @@ export default {
     mask: "cache",
     logo: "logo",
     slate: "carton",
-    outdated: "Obsolète : une valeur affichée a changé.",
-    update: "Mettre à jour",
   },
   RELINK_RULES,
   REPORT: {

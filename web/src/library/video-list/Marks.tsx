@@ -46,7 +46,7 @@ export function Tags({ video, q }: { video: Video; q: string }) {
   const shown = tags.length > TAGS_MAX ? tags.slice(0, 2) : tags;
   return (
     <>
-      {status && (
+      {status && status !== "virtual" && (
         <span
           className="mark-tag mark-proxy"
           data-status={status}

@@ -3,7 +3,7 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useMe } from "../../../access/api";
-import { addLut, chooseLook, cubeUrl, useLuts } from "../api";
+import { addLut, chooseLook, cubeUrl, useLookImpact, useLuts } from "../api";
 import type { ChosenFor } from "../../../api/types";
 import { messageOf } from "../../../lib/errors";
 import { notify } from "../../../ui/notify";
@@ -43,6 +43,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
 
   const everybodys = footage.look?.look ?? OFF;
   const chosenFor = footage.look?.chosen_for ?? null;
+  const resetImpact = useLookImpact(footage.id, null, mayEdit ? chosenFor : null);
   const nameOf = (value: string) => {
     if (value === OFF) return LUT_MENU.off;
     if (isCurve(value)) return CURVES[value];
@@ -91,6 +92,8 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
       <ScopeMenu
         {...controls}
         title={picked === OFF ? LUT_MENU.turnOffFor : LUT_MENU.applyTo(nameOf(picked))}
+        video={footage.id}
+        look={picked}
         hasCamera={footage.camera !== null}
         chosen={picked === everybodys ? chosenFor : null}
         nameOf={clipsOf}
@@ -141,6 +144,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
           >
             <Icon name="cancel" />
             {LUT_MENU.reset}
+            {resetImpact && <span className="hint">{resetImpact}</span>}
           </button>
         )}
         {shownLut !== OFF && (

@@ -2,11 +2,14 @@
 
 import { useLayoutEffect, useRef } from "react";
 import type { ChosenFor } from "../../../api/types";
+import { useLookImpact } from "../api";
 import { LUT_MENU } from "./strings";
 import { focusChosen, Options, type MenuControls } from "../../../ui/menus/Menu";
 
 interface ScopeMenuProps extends MenuControls {
   title: string;
+  video: string;
+  look: string;
   /** Whether the file names its camera. */
   hasCamera: boolean;
   /** For which the look counts already. */
@@ -16,10 +19,15 @@ interface ScopeMenuProps extends MenuControls {
   onBack: () => void;
 }
 
-export function ScopeMenu({ title, hasCamera, chosen, nameOf, id, ...on }: ScopeMenuProps) {
+export function ScopeMenu({ title, video, look, hasCamera, chosen, nameOf, id, ...on }: ScopeMenuProps) {
   const menu = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => focusChosen(menu.current), []);
   const scopes: readonly ChosenFor[] = hasCamera ? ["video", "camera", "project"] : ["video", "project"];
+  const impacts = {
+    video: useLookImpact(video, look, "video"),
+    camera: useLookImpact(video, look, hasCamera ? "camera" : null),
+    project: useLookImpact(video, look, "project"),
+  };
   return (
     <>
       <p className="menu-title">{title}</p>
@@ -37,7 +45,7 @@ export function ScopeMenu({ title, hasCamera, chosen, nameOf, id, ...on }: Scope
         }}
       >
         <Options
-          options={scopes.map((value) => ({ value, name: nameOf(value) }))}
+          options={scopes.map((value) => ({ value, name: nameOf(value), note: impacts[value] }))}
           chosen={chosen}
           onChoose={(scope) => scope && on.onChoose(scope)}
         />
