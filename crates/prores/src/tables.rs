@@ -1,14 +1,10 @@
 //! Pure: ProRes quantisation matrices, scan orders and codebooks.
 
-/// Quantisation matrices, row by row. A decoder reads them from the header of each frame.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Matrices {
-    pub(crate) luma: [u8; 64],
-    pub(crate) chroma: [u8; 64],
-}
+/// The quantisation matrices for luma and chroma, row by row. Each frame header has a copy.
+pub(crate) type Matrices = [[u8; 64]; 2];
 
-pub(crate) const PROXY: Matrices = Matrices {
-    luma: [
+pub(crate) const PROXY: Matrices = [
+    [
         4, 7, 9, 11, 13, 14, 15, 63, //
         7, 7, 11, 12, 14, 15, 63, 63, //
         9, 11, 13, 14, 15, 63, 63, 63, //
@@ -18,7 +14,7 @@ pub(crate) const PROXY: Matrices = Matrices {
         13, 63, 63, 63, 63, 63, 63, 63, //
         63, 63, 63, 63, 63, 63, 63, 63,
     ],
-    chroma: [
+    [
         4, 7, 9, 11, 13, 14, 63, 63, //
         7, 7, 11, 12, 14, 63, 63, 63, //
         9, 11, 13, 14, 63, 63, 63, 63, //
@@ -28,9 +24,9 @@ pub(crate) const PROXY: Matrices = Matrices {
         13, 63, 63, 63, 63, 63, 63, 63, //
         63, 63, 63, 63, 63, 63, 63, 63,
     ],
-};
+];
 
-const LT_LUMA: [u8; 64] = [
+pub(crate) const LT: Matrices = [[
     4, 5, 6, 7, 9, 11, 13, 15, //
     5, 5, 7, 8, 11, 13, 15, 17, //
     6, 7, 9, 11, 13, 15, 15, 17, //
@@ -39,12 +35,29 @@ const LT_LUMA: [u8; 64] = [
     9, 11, 13, 14, 16, 19, 23, 29, //
     9, 11, 13, 15, 17, 21, 28, 35, //
     11, 13, 16, 17, 21, 28, 35, 41,
-];
+]; 2];
 
-pub(crate) const LT: Matrices = Matrices {
-    luma: LT_LUMA,
-    chroma: LT_LUMA,
-};
+pub(crate) const STANDARD: Matrices = [[
+    4, 4, 5, 5, 6, 7, 7, 9, //
+    4, 4, 5, 6, 7, 7, 9, 9, //
+    5, 5, 6, 7, 7, 9, 9, 10, //
+    5, 5, 6, 7, 7, 9, 9, 10, //
+    5, 6, 7, 7, 8, 9, 10, 12, //
+    6, 7, 7, 8, 9, 10, 12, 15, //
+    6, 7, 7, 9, 10, 11, 14, 17, //
+    7, 7, 9, 10, 11, 14, 17, 21,
+]; 2];
+
+pub(crate) const HQ: Matrices = [[
+    4, 4, 4, 4, 4, 4, 4, 4, //
+    4, 4, 4, 4, 4, 4, 4, 4, //
+    4, 4, 4, 4, 4, 4, 4, 4, //
+    4, 4, 4, 4, 4, 4, 4, 5, //
+    4, 4, 4, 4, 4, 4, 5, 5, //
+    4, 4, 4, 4, 4, 5, 5, 6, //
+    4, 4, 4, 4, 5, 5, 6, 7, //
+    4, 4, 4, 4, 5, 6, 7, 7,
+]; 2];
 
 /// Order in which the coefficients of progressive frames are coded.
 pub(crate) const PROGRESSIVE_SCAN: [u8; 64] = [
@@ -133,3 +146,26 @@ pub(crate) const LEVEL: [Codebook; 10] = [
     codebook(1, 2, 0),
     codebook(2, 3, 0),
 ];
+
+/// The codebook for `context`, or the last one. A table lookup would not be vectorised, so each
+/// field of the table is packed into a constant, with two or four bits per entry.
+#[inline(always)]
+pub(crate) fn pick<const N: usize>(codebooks: &[Codebook; N], context: u32) -> Codebook {
+    let (entries, bits) = if N <= 8 { (8, 4) } else { (16, 2) };
+    let field = |of: fn(&Codebook) -> u32| {
+        let entry = |index: u32| of(&codebooks[(N - 1).min(index as usize)]) << (bits * index);
+        let packed: u32 = (0..entries).map(entry).sum();
+        packed >> (bits * context.min(entries - 1)) & ((1 << bits) - 1)
+    };
+
+    Codebook {
+        rice_order: field(|codebook| codebook.rice_order),
+        golomb_order: field(|codebook| codebook.golomb_order),
+        prefix_max: field(|codebook| codebook.prefix_max),
+    }
+}
+
+/// The bits for the magnitude of a small difference between alpha values of 8 or 16 `bits`.
+pub(crate) const fn short_alpha_bits(bits: u32) -> u32 {
+    if bits == 8 { 3 } else { 6 }
+}

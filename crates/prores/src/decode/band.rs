@@ -1,228 +1,155 @@
 //! Pure: decodes the slices of consecutive macroblock rows into the output planes.
-//!
-//! All code below [`Band::decode`] is inlined, so that it is compiled for AVX2 as well.
 
-use super::entropy::{TABLE, Table};
-use super::header::parse_slice;
-use super::inverse::{ORDER, inverse};
-use super::{Chroma, Depth, Error, Frame, Layout, Target};
-use crate::picture::slices_of_row;
-use crate::slice::{MACROBLOCK, MACROBLOCKS_MAX, SlicePosition};
-use crate::tables::PROGRESSIVE_SCAN;
+use fearless_simd::dispatch;
+use fearless_simd::prelude::*;
 
-/// Maximum number of blocks in one plane of a slice.
-const BLOCKS_MAX: usize = MACROBLOCKS_MAX * 4;
+use super::entropy::{Batch, Levels, PLANES};
+use super::inverse::inverse;
+use super::{Error, Frame, Size, Slice, Target};
+use crate::slice::{Arrangement, BLOCKS_MAX};
 
 /// A horizontal part of a frame that can be decoded independently of the others.
 #[derive(Debug)]
 pub struct Band<'a> {
     pub(super) frame: &'a Frame<'a>,
-    pub(super) layout: Layout,
-    pub(super) slice_sizes: &'a [[u8; 2]],
-    pub(super) slices: &'a [u8],
+    pub(super) size: Size,
+    pub(super) slices: &'a [Slice<'a>],
     /// The band's own lines of each plane.
     pub(super) targets: [Target<'a>; 3],
 }
 
-/// How the blocks of a macroblock are arranged, in coded order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Arrangement {
-    /// Luma: two rows of two.
-    Rows,
-    /// 4:4:4 chroma: two columns of two.
-    Columns,
-    /// 4:2:2 chroma: one column of two.
-    Column,
-}
-
-/// One plane of a slice, and where its samples go.
-struct Part<'a, 'b> {
-    data: &'a [u8],
-    position: SlicePosition,
-    matrix: &'a [u8; 64],
-    scale: f32,
-    target: &'a mut Target<'b>,
-    /// Width of the output plane in samples.
-    width: usize,
-}
-
-/// Memory that is reused for every slice.
-struct Scratch {
-    table: &'static Table,
-    levels: [i32; 16 * BLOCKS_MAX],
-    /// For each line of a block and each block, its samples as little-endian bytes.
-    lines: [[u64; BLOCKS_MAX]; 4],
-}
+/// For each line of a block and each block of one plane of a slice, its `N` samples.
+#[repr(align(64))]
+struct Lines<const N: usize>([[[[u8; 2]; N]; BLOCKS_MAX]; N]);
 
 impl Band<'_> {
-    /// Decodes the band. After an error, some of its lines are not written.
-    pub fn decode(self) -> Result<(), Error> {
-        #[cfg(target_arch = "x86_64")]
-        if is_x86_feature_detected!("avx2")
-            && is_x86_feature_detected!("bmi2")
-            && is_x86_feature_detected!("lzcnt")
-        {
-            #[expect(unsafe_code, reason = "the processor has the target features")]
-            // SAFETY: all features that the function requires were detected above.
-            return unsafe { self.decode_avx2() };
-        }
-        self.decode_portable()
-    }
+    /// Decodes the band. If a slice is damaged, the result is an error, but every line is written.
+    pub fn decode(mut self) -> Result<(), Error> {
+        let mut batch = Batch::new(self.frame.simd);
+        let mut result = Ok(());
 
-    #[cfg(target_arch = "x86_64")]
-    #[target_feature(enable = "avx2,bmi2,lzcnt")]
-    fn decode_avx2(self) -> Result<(), Error> {
-        self.decode_portable()
-    }
-
-    #[inline(always)]
-    pub(super) fn decode_portable(self) -> Result<(), Error> {
-        match self.layout.depth {
-            Depth::Eight => self.decode_slices::<1>(),
-            Depth::Ten => self.decode_slices::<2>(),
-        }
-    }
-
-    /// Decodes to samples of `BYTES` bytes.
-    #[inline(always)]
-    fn decode_slices<const BYTES: usize>(mut self) -> Result<(), Error> {
-        use Arrangement::{Column, Columns, Rows};
-        let (frame, chroma) = (self.frame, self.layout.chroma);
-        let mut scratch = Scratch {
-            table: &TABLE,
-            levels: [0; _],
-            lines: [[0; _]; _],
-        };
-        let sizes = frame.plane_sizes(chroma);
-        let columns = usize::from(frame.width).div_ceil(MACROBLOCK);
-        let positions = (0..).flat_map(|row| slices_of_row(row, columns, frame.widest_slice));
-        for (size, position) in self.slice_sizes.iter().zip(positions) {
-            let (slice, rest) = self.slices.split_at(u16::from_be_bytes(*size).into());
-            self.slices = rest;
-            let (scale, planes) = parse_slice(slice)?;
-            for (plane, target) in self.targets.iter_mut().enumerate() {
-                let part = &mut Part {
-                    data: planes[plane],
-                    position,
-                    matrix: [&frame.matrices.luma, &frame.matrices.chroma][plane.min(1)],
-                    scale,
-                    target,
-                    width: sizes[plane].0,
-                };
-                match (plane, frame.is_444, chroma) {
-                    (0, ..) => scratch.decode::<4, 4, BYTES>(part, Rows),
-                    (_, false, Chroma::Yuv422) => scratch.decode::<4, 4, BYTES>(part, Column),
-                    (_, false, Chroma::Yuv420) => scratch.decode::<4, 2, BYTES>(part, Column),
-                    (_, true, Chroma::Yuv422) => scratch.decode::<2, 4, BYTES>(part, Columns),
-                    (_, true, Chroma::Yuv420) => scratch.decode::<2, 2, BYTES>(part, Columns),
-                }?;
+        for slices in self.slices.chunks(PLANES) {
+            for plane in 0..3 {
+                result = result.and(batch.decode(self.frame, slices, plane, self.size));
+                dispatch!(self.frame.simd, simd => match self.size {
+                    Size::Half => self.write::<_, 4>(simd, &batch, slices, plane),
+                    Size::Full => self.write::<_, 8>(simd, &batch, slices, plane),
+                });
             }
         }
-        Ok(())
+        result
+    }
+
+    /// Turns the levels in `batch` into `N` x `N` samples per block of `plane`.
+    #[inline(always)]
+    fn write<S: Simd, const N: usize>(
+        &mut self,
+        simd: S,
+        batch: &Batch,
+        slices: &[Slice<'_>],
+        plane: usize,
+    ) {
+        let mut lines = Lines([[[[0; 2]; N]; _]; N]);
+        for (slice, levels) in slices.iter().zip(batch.planes()) {
+            lines.transform(simd, self.frame, plane, levels);
+            self.store(&lines, slice, plane);
+        }
+    }
+
+    /// Copies the visible samples of `slice` into `plane`.
+    #[inline(always)]
+    fn store<const N: usize>(&mut self, lines: &Lines<N>, slice: &Slice<'_>, plane: usize) {
+        let arrangement = Arrangement::of_planes(self.frame.is_444)[plane];
+        let Target { bytes, stride } = &mut self.targets[plane];
+        let (width, _) = self.frame.plane_sizes(self.size)[plane];
+        let left = slice.position.column * arrangement.across() * N;
+        let visible = (slice.position.macroblocks * arrangement.across() * N).min(width - left);
+        let top = (slice.position.row - self.slices[0].position.row) * 2 * N;
+
+        for y in 0..2 * N {
+            let line = (top + y) * self.frame.pictures() + slice.first_line;
+            let start = line * *stride + left * 2;
+            // The target ends with the last visible line.
+            let Some(line) = bytes.get_mut(start..start + visible * 2) else {
+                break;
+            };
+
+            let samples = |x| &lines.0[y % N][arrangement.block(x, y / N) % BLOCKS_MAX];
+            let (whole, rest) = line.as_chunks_mut::<2>().0.as_chunks_mut::<N>();
+            for (x, block) in whole.iter_mut().enumerate() {
+                *block = *samples(x);
+            }
+            if !rest.is_empty() {
+                rest.copy_from_slice(&samples(whole.len())[..rest.len()]);
+            }
+        }
     }
 }
 
-impl Scratch {
-    /// Decodes each block of `part` to `W` x `H` samples.
+impl<const N: usize> Lines<N> {
+    /// Dequantises and transforms `levels`, with a block in each lane.
+    /// If there are fewer blocks, the other lanes are computed too, but never used.
     #[inline(always)]
-    fn decode<const W: usize, const H: usize, const BYTES: usize>(
-        &mut self,
-        part: &mut Part<'_, '_>,
-        arrangement: Arrangement,
-    ) -> Result<(), Error> {
-        let across = if arrangement == Arrangement::Column {
-            1
-        } else {
-            2
-        };
-        let blocks = part.position.macroblocks * across * 2;
-        let levels = &mut self.levels[..(ORDER[H - 1][W - 1] + 1) * blocks];
-        if part.data.is_empty() && arrangement != Arrangement::Rows {
-            // Monochrome frames can omit their chroma.
-            levels.fill(0);
-        } else {
-            self.table.decode(part.data, blocks, levels)?;
-        }
-        self.transform::<W, H, BYTES>(part, blocks);
+    fn transform<S: Simd>(&mut self, simd: S, frame: &Frame<'_>, plane: usize, levels: &Levels) {
+        let Levels {
+            values,
+            blocks,
+            scale,
+        } = levels;
+        let matrix = &frame.matrices[plane.min(1)];
 
-        let block_bytes = W * BYTES;
-        let macroblock_bytes = across * block_bytes;
-        let left = part.position.column * macroblock_bytes;
-        let visible = (part.position.macroblocks * macroblock_bytes).min(part.width * BYTES - left);
-        let Target { bytes, stride } = part.target;
-        for y in 0..2 * H {
-            let start = (part.position.row * 2 * H + y) * *stride + left;
-            // The target ends with the last visible line.
-            let Some(line) = bytes.get_mut(start..start + visible) else {
-                break;
-            };
-            let samples = |x: usize| {
-                let block = match arrangement {
-                    Arrangement::Rows => x / 2 * 4 + y / H * 2 + x % 2,
-                    Arrangement::Columns | Arrangement::Column => x * 2 + y / H,
-                };
-                self.lines[y % H][block % BLOCKS_MAX].to_le_bytes()
-            };
-            let (whole, rest) = line.split_at_mut(visible - visible % macroblock_bytes);
-            for (macroblock, bytes) in whole.chunks_exact_mut(macroblock_bytes).enumerate() {
-                for (x, bytes) in bytes.chunks_exact_mut(block_bytes).enumerate() {
-                    bytes.copy_from_slice(&samples(macroblock * across + x)[..block_bytes]);
-                }
-            }
-            for (at, byte) in (whole.len()..).zip(rest) {
-                *byte = samples(at / block_bytes)[at % block_bytes];
-            }
-        }
-        Ok(())
-    }
-
-    /// Dequantises and transforms [`Self::levels`] into [`Self::lines`], eight blocks at a time. With
-    /// fewer blocks, the other lanes are computed too, but never used.
-    #[inline(always)]
-    #[expect(clippy::cast_precision_loss, reason = "valid levels have 16 bits")]
-    fn transform<const W: usize, const H: usize, const BYTES: usize>(
-        &mut self,
-        part: &Part<'_, '_>,
-        blocks: usize,
-    ) {
-        // Adding 2^23 rounds a float and leaves the integer in its lowest bits.
-        const WHOLE: f32 = 8_388_608.0;
         // Dequantised coefficients are on a scale of 12 bits. The extreme values are reserved for
         // synchronisation in SDI.
-        let (gain, middle, low, high) = match BYTES {
-            1 => (1.0 / 16.0, 128.0, 1.0, 254.0),
-            _ => (1.0 / 4.0, 512.0, 4.0, 1019.0),
+        let (gain, middle, low, high) = if frame.is_444 {
+            (1.0, 2048.5, 4.0, 4091.0)
+        } else {
+            (0.25, 512.5, 4.0, 1019.0)
         };
-        let mut steps = [[0.0; W]; H];
-        for (steps, order) in steps.iter_mut().zip(ORDER) {
-            for (step, index) in steps.iter_mut().zip(order) {
-                let weight = part.matrix[usize::from(PROGRESSIVE_SCAN[index])];
-                *step = f32::from(weight) * (part.scale * gain);
+
+        for first in (0..*blocks).step_by(S::f32s::LEN) {
+            let mut columns = [[S::f32s::splat(simd, 0.0); N]; N];
+            // The progressive scan starts with the lowest 4x4 frequencies.
+            for (order, position) in frame.scan.order()[..N * N].iter().enumerate() {
+                let at = usize::from(*position) % 64;
+                let levels = &values[order * blocks + first..][..S::i32s::LEN];
+                let levels: S::f32s = S::i32s::from_slice(simd, levels).to_float();
+                columns[at % 8 % N][at / 8 % N] = levels * (f32::from(matrix[at]) * scale * gain);
+            }
+            for column in &mut columns {
+                *column = inverse::<S, N>(*column);
+            }
+
+            for (y, line) in self.0.iter_mut().enumerate() {
+                let row = inverse::<S, N>(std::array::from_fn(|x| columns[x][y]));
+                let mut samples = [S::i32s::splat(simd, 0); N];
+                for (sample, value) in samples.iter_mut().zip(row) {
+                    *sample = (value + middle).max(low).min(high).to_int();
+                }
+                transpose::<S, N>(samples, line[first..].as_flattened_mut().as_flattened_mut());
             }
         }
-        for first in (0..blocks).step_by(8) {
-            let mut values = [[[0.0; 8]; W]; H];
-            for y in 0..H {
-                for x in 0..W {
-                    let levels = &self.levels[ORDER[y][x] * blocks + first..][..8];
-                    for (value, level) in values[y][x].iter_mut().zip(levels) {
-                        *value = *level as f32 * steps[y][x];
-                    }
-                }
-            }
-            inverse(&mut values);
-            for (line, values) in self.lines.iter_mut().zip(&values) {
-                let mut halves = [[0_u32; 8]; 2];
-                for (x, values) in values.iter().enumerate() {
-                    for (half, value) in halves[x * BYTES / 4].iter_mut().zip(values) {
-                        let sample = (value + middle).clamp(low, high) + WHOLE;
-                        *half |= (sample.to_bits() & 0xffff) << (x * BYTES % 4 * 8);
-                    }
-                }
-                for (lane, samples) in line[first..][..8].iter_mut().enumerate() {
-                    *samples = u64::from(halves[0][lane]) | u64::from(halves[1][lane]) << 32;
-                }
-            }
+    }
+}
+
+/// Turns a vector for each column into the `N` samples of one block after the other.
+#[inline(always)]
+fn transpose<S: Simd, const N: usize>(columns: [S::i32s; N], bytes: &mut [u8]) {
+    let mut pairs = columns;
+    for pair in 0..N / 2 {
+        pairs[pair] = columns[2 * pair] | columns[2 * pair + 1] << 16;
+    }
+
+    for _ in 0..(N / 2).ilog2() {
+        let before = pairs;
+        for pair in 0..N / 4 {
+            (pairs[2 * pair], pairs[2 * pair + 1]) = before[pair].interleave(before[pair + N / 4]);
         }
+    }
+
+    for (pair, bytes) in pairs[..N / 2]
+        .iter()
+        .zip(bytes.chunks_exact_mut(S::u8s::LEN))
+    {
+        pair.to_bytes().store_slice(bytes);
     }
 }

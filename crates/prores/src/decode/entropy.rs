@@ -1,263 +1,307 @@
-//! Pure: entropy-decodes the lowest frequencies of one plane of a slice (SMPTE RDD 36, 7.1).
+//! Pure: entropy-decodes the same plane of many slices at once (SMPTE RDD 36, 7.1.1).
+//!
+//! Each codeword depends on the one before it, so each plane gets one lane of the vectors. The loops
+//! over the lanes have no branches, so that the compiler vectorises them.
 //!
 //! A plane has the DC coefficients of all its blocks, then the first AC coefficient of all blocks,
-//! and so on. The higher frequencies come last, so they are never read.
+//! and so on. The higher frequencies come last, so half size doesn't read them.
 
-use std::hint::select_unpredictable;
-use std::sync::LazyLock;
+use std::hint::select_unpredictable as select;
 
-use super::Error;
-use crate::tables::{Codebook, DC, FIRST_DC, LEVEL, RUN};
+use fearless_simd::{Level, dispatch};
 
-/// Number of bits of coded data that one table lookup decodes.
-const LOOKUP_BITS: u32 = 10;
-/// Number of bits that identify a context, which is a pair of run and level codebooks.
-const CONTEXT_BITS: u32 = 6;
-const ENTRIES: usize = 1 << (CONTEXT_BITS + LOOKUP_BITS);
-/// Number of valid bits that [`peek`] returns.
-const WINDOW_BITS: u32 = 57;
-/// Longest accepted prefix of a codeword. It keeps the sum of a plane's values within an `i32`.
-const PREFIX_MAX: u32 = 18;
+use super::{Error, Frame, Size, Slice};
+use crate::slice::{Arrangement, BLOCKS_MAX, LANES_MAX};
+use crate::tables::{Codebook, DC, FIRST_DC, LEVEL, RUN, pick};
 
-/// Decodes a run and a level with one lookup if their codewords are short, as most are.
+/// Number of planes in a batch. Two of the widest vectors hide each other's latency.
+pub(super) const PLANES: usize = 2 * LANES_MAX;
+
+/// The room for each coded plane. 2,048 valid levels need less.
+const PLANE_BYTES: usize = 16_384;
+/// Zeros after each plane, which stop a lane that runs past its end.
+const PADDING: usize = 16;
+const BYTES: usize = PLANES * PLANE_BYTES;
+/// The index of a lane that has met an invalid codeword.
+const INVALID: u32 = 1 << 30;
+/// The index in [`Levels::values`] to which lanes write after they have stopped.
+const UNUSED: usize = 64 * BLOCKS_MAX;
+
+type Lanes = [u32; PLANES];
+
+/// Memory that is reused for every batch.
 #[derive(Debug)]
-pub(super) struct Table {
-    /// Indexed by the context and the next [`LOOKUP_BITS`] bits.
-    entries: Box<[Entry; ENTRIES]>,
-    /// The run and level codebooks of each context.
-    codebooks: Vec<(Codebook, Codebook)>,
-    /// The index of a context's first entry, by the previous run and level.
-    contexts: [[u16; LEVEL.len()]; RUN.len()],
+pub(super) struct Batch {
+    simd: Level,
+    /// The coded planes, each followed by [`PADDING`].
+    bytes: Box<[u8; BYTES + 8]>,
+    planes: Box<[Levels; PLANES]>,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
-#[repr(align(8))]
-struct Entry {
-    /// Length of both codewords and the sign; 0 if the codewords are too long for the table.
-    bits: u8,
-    /// Distance from the previous non-zero coefficient: the run plus one.
-    distance: u8,
-    level: u16,
-    next_context: u16,
+/// One plane of a slice.
+#[derive(Debug, Clone)]
+#[repr(C, align(64))]
+pub(super) struct Levels {
+    /// The quantised coefficients in coded order.
+    pub(super) values: [i32; 64 * BLOCKS_MAX + LANES_MAX],
+    pub(super) blocks: usize,
+    /// The factor of the quantisation matrix.
+    pub(super) scale: f32,
 }
 
-pub(super) static TABLE: LazyLock<Table> = LazyLock::new(Table::new);
+/// How far each lane has got.
+#[derive(Debug, Default)]
+struct Progress {
+    /// The next bit in [`Batch::bytes`].
+    position: Lanes,
+    /// The index of the last level that was read.
+    index: Lanes,
+    /// Number of blocks; 0 in a lane without data.
+    blocks: Lanes,
+}
 
-impl Table {
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "short codewords have small values"
-    )]
-    fn new() -> Self {
-        let mut codebooks = Vec::new();
-        let contexts = RUN.map(|runs| {
-            LEVEL.map(|levels| {
-                let known = codebooks.iter().position(|pair| *pair == (runs, levels));
-                let context = known.unwrap_or_else(|| {
-                    codebooks.push((runs, levels));
-                    codebooks.len() - 1
-                });
-                (context << LOOKUP_BITS) as u16
-            })
-        });
-        let entries = vec![Entry::default(); ENTRIES].try_into();
-        let mut table = Self {
-            entries: entries.expect("the length is that of the array"),
-            codebooks,
-            contexts,
+impl Batch {
+    pub(super) fn new(simd: Level) -> Self {
+        let empty = Levels {
+            values: [0; _],
+            blocks: 0,
+            scale: 0.0,
         };
-        for index in 0..table.codebooks.len() << LOOKUP_BITS {
-            let (runs, levels) = table.codebooks[index >> LOOKUP_BITS];
-            let window = (index as u64) << (64 - LOOKUP_BITS);
-            if let Ok((run, run_bits)) = codeword(window, runs)
-                && let Ok((level, level_bits)) = codeword(window << run_bits, levels)
-                && run_bits + level_bits <= LOOKUP_BITS
-            {
-                table.entries[index] = Entry {
-                    bits: (run_bits + level_bits + 1) as u8,
-                    distance: run as u8 + 1,
-                    level: level as u16 + 1,
-                    next_context: table.context(run, level + 1),
-                };
-            }
+        Self {
+            simd,
+            bytes: boxed(0),
+            planes: boxed(empty),
         }
-        table
     }
 
-    #[inline(always)]
-    fn context(&self, run: u32, level: u32) -> u16 {
-        self.contexts[(run as usize).min(RUN.len() - 1)][(level as usize).min(LEVEL.len() - 1)]
+    /// The result of [`Self::decode`] for each slice.
+    pub(super) fn planes(&self) -> &[Levels; PLANES] {
+        &self.planes
     }
 
-    /// Fills `levels` with the first quantised coefficients of a plane of `blocks` blocks, in coded
-    /// order.
-    #[inline(always)]
+    /// Decodes the frequencies for `size` in `plane` of at most [`PLANES`] slices. A damaged plane
+    /// keeps the levels before the damage, and doesn't affect the others.
+    #[expect(clippy::cast_possible_truncation, reason = "positions in the batch")]
     pub(super) fn decode(
-        &self,
-        data: &[u8],
-        blocks: usize,
-        levels: &mut [i32],
+        &mut self,
+        frame: &Frame<'_>,
+        slices: &[Slice<'_>],
+        plane: usize,
+        size: Size,
     ) -> Result<(), Error> {
-        levels.fill(0);
-        let position = decode_dc(data, &mut levels[..blocks])?;
-        let position = self.decode_ac(data, position, blocks, levels)?;
-        if position > data.len() * 8 {
-            return Err(Error::Damaged);
-        }
-        Ok(())
-    }
+        let frequencies = (size as u32).pow(2);
+        let mut progress = Progress::default();
+        let mut ends = Lanes::default();
+        let mut start = 0;
 
-    /// Decodes from bit `position`, and returns the position after the last codeword that it read.
-    #[inline(always)]
-    fn decode_ac(
-        &self,
-        data: &[u8],
-        mut position: usize,
-        blocks: usize,
-        levels: &mut [i32],
-    ) -> Result<usize, Error> {
-        let mut context = self.context(4, 2);
-        let mut index = blocks - 1;
-        'refill: loop {
-            let mut window = peek(data, position);
-            'short: {
-                for _ in 0..WINDOW_BITS / (LOOKUP_BITS + 1) {
-                    let next = (window >> (64 - LOOKUP_BITS)) as usize;
-                    let entry = &self.entries[usize::from(context) | next];
-                    if entry.bits == 0 {
-                        break 'short;
-                    }
-                    position += usize::from(entry.bits);
-                    index += usize::from(entry.distance);
-                    let Some(level) = levels.get_mut(index) else {
-                        return Ok(position);
-                    };
-                    let is_negative = window.rotate_left(entry.bits.into()) & 1 != 0;
-                    *level = signed(entry.level.into(), is_negative);
-                    window <<= entry.bits;
-                    context = entry.next_context;
-                }
-                continue 'refill;
+        for (lane, (slice, levels)) in slices.iter().zip(self.planes.iter_mut()).enumerate() {
+            // A damaged header gives empty planes, which is an error for luma.
+            let (scale, planes) = slice.parse().unwrap_or_default();
+            let data = &planes[plane][..planes[plane].len().min(PLANE_BYTES - PADDING)];
+            levels.scale = scale;
+            levels.blocks = Arrangement::of_planes(frame.is_444)[plane].blocks(slice.position);
+            levels.values[..frequencies as usize * levels.blocks].fill(0);
+
+            // Monochrome frames can omit their chroma.
+            if plane == 0 || !data.is_empty() {
+                let end = start + data.len();
+                self.bytes[start..end].copy_from_slice(data);
+                self.bytes[end..end + PADDING].fill(0);
+                progress.position[lane] = start as u32 * 8;
+                progress.blocks[lane] = levels.blocks as u32;
+                ends[lane] = end as u32 * 8;
+                start = end + PADDING;
             }
-            let window = peek(data, position);
+        }
+
+        dispatch!(self.simd, _ => {
+            self.decode_dc(&mut progress);
+            self.decode_ac(&mut progress, frequencies);
+        });
+
+        let is_intact = |lane: usize| {
+            let (index, blocks) = (progress.index[lane], progress.blocks[lane]);
             // A plane ends with fewer than 32 bits of padding.
-            if window == 0 && position + 32 > data.len() * 8 {
-                return Ok(position);
+            let is_complete = |unread| unread < 32 || index >= frequencies * blocks;
+            let unread = ends[lane].checked_sub(progress.position[lane]);
+            blocks == 0 || index < 64 * blocks && unread.is_some_and(is_complete)
+        };
+        (0..PLANES)
+            .all(is_intact)
+            .then_some(())
+            .ok_or(Error::Damaged)
+    }
+
+    /// Decodes one DC coefficient per block.
+    #[inline(always)]
+    fn decode_dc(&mut self, progress: &mut Progress) {
+        let Progress {
+            position,
+            index,
+            blocks,
+        } = progress;
+        let (mut levels, mut contexts, mut falls) = ([0; PLANES], [5; PLANES], [0; PLANES]);
+
+        for block in 0..blocks.iter().copied().max().unwrap_or(0) {
+            let (windows, _) = self.peek(position);
+            let mut targets = Lanes::default();
+
+            for lane in 0..PLANES {
+                let codebook = if block == 0 {
+                    FIRST_DC
+                } else {
+                    pick(&DC, contexts[lane])
+                };
+                let (code, bits) = codeword(windows[lane], codebook);
+                let is_active = (block < blocks[lane]) & (index[lane] != INVALID);
+                let is_read = is_active & (bits < 32);
+                position[lane] += select(is_read, bits, 0);
+                index[lane] = select(is_active, select(is_read, block, INVALID), index[lane]);
+                targets[lane] = select(is_read, block, INVALID);
+
+                // An odd code reverses the direction of the previous difference.
+                let sign = select(code == 0, 0, falls[lane] ^ code & 1);
+                levels[lane] += signed(select(is_read, code, 0).div_ceil(2), sign);
+                if block > 0 {
+                    (contexts[lane], falls[lane]) = (code, sign);
+                }
             }
-            let codebooks = self.codebooks[usize::from(context >> LOOKUP_BITS)];
-            let (run, bits) = codeword(window, codebooks.0)?;
-            position += bits as usize;
-            let window = peek(data, position);
-            let (value, bits) = codeword(window, codebooks.1)?;
-            position += bits as usize + 1;
-            index += run as usize + 1;
-            let Some(level) = levels.get_mut(index) else {
-                return (index < blocks * 64)
-                    .then_some(position)
-                    .ok_or(Error::Damaged);
-            };
-            *level = signed(value + 1, window.rotate_left(bits + 1) & 1 != 0);
-            context = self.context(run, value + 1);
+            self.store(&targets, &levels);
+        }
+    }
+
+    /// Decodes runs and levels, until each lane has passed the `frequencies` or reached zeros.
+    #[inline(always)]
+    fn decode_ac(&mut self, progress: &mut Progress, frequencies: u32) {
+        let Progress {
+            position,
+            index,
+            blocks,
+        } = progress;
+        let limits = blocks.map(|blocks| blocks * frequencies);
+        let (mut runs, mut magnitudes) = ([4; PLANES], [2; PLANES]);
+
+        loop {
+            let (high, low) = self.peek(position);
+            let (mut targets, mut levels) = (Lanes::default(), [0; PLANES]);
+            let mut steps = 0;
+
+            for lane in 0..PLANES {
+                let (run, run_bits) = codeword(high[lane], pick(&RUN, runs[lane]));
+                let window = high[lane].wrapping_shl(run_bits)
+                    | low[lane].wrapping_shr(run_bits.wrapping_neg());
+                let (code, bits) = codeword(window, pick(&LEVEL, magnitudes[lane]));
+                let magnitude = code.wrapping_add(1);
+                (runs[lane], magnitudes[lane]) = (run, magnitude);
+                levels[lane] = signed(magnitude, window.wrapping_shl(bits) >> 31);
+
+                let is_active = (high[lane] != 0) & (index[lane] < limits[lane]);
+                let is_valid = (run_bits | bits) < 32;
+                let next = select(
+                    is_valid,
+                    index[lane].wrapping_add(run).wrapping_add(1),
+                    INVALID,
+                );
+                let step = select(
+                    is_active & is_valid,
+                    run_bits.wrapping_add(bits).wrapping_add(1),
+                    0,
+                );
+                position[lane] = position[lane].wrapping_add(step);
+                index[lane] = select(is_active, next, index[lane]);
+                targets[lane] = select(is_active, next, INVALID);
+                steps |= step;
+            }
+
+            if steps == 0 {
+                return;
+            }
+            self.store(&targets, &levels);
+        }
+    }
+
+    /// The 32 bits from each of the `positions` on, and at least 25 that follow them.
+    #[inline(always)]
+    #[expect(clippy::cast_possible_truncation, reason = "the lower half")]
+    fn peek(&self, positions: &Lanes) -> (Lanes, Lanes) {
+        let mut words = [[0; 8]; PLANES];
+        for (word, position) in words.iter_mut().zip(positions) {
+            word.copy_from_slice(&self.bytes[*position as usize / 8 % BYTES..][..8]);
+        }
+
+        let (mut high, mut low) = (Lanes::default(), Lanes::default());
+        for lane in 0..PLANES {
+            let word = u64::from_be_bytes(words[lane]) << (positions[lane] % 8);
+            (high[lane], low[lane]) = ((word >> 32) as u32, word as u32);
+        }
+        (high, low)
+    }
+
+    #[inline(always)]
+    fn store(&mut self, indices: &Lanes, levels: &[i32; PLANES]) {
+        for lane in 0..PLANES {
+            self.planes[lane].values[UNUSED.min(indices[lane] as usize)] = levels[lane];
         }
     }
 }
 
-/// Decodes one DC coefficient per block, and returns the number of bits read.
-#[inline(always)]
-fn decode_dc(data: &[u8], levels: &mut [i32]) -> Result<usize, Error> {
-    let (code, bits) = codeword(peek(data, 0), FIRST_DC)?;
-    let mut dc = signed(code.div_ceil(2), code & 1 != 0);
-    levels[0] = dc;
-    let (mut position, mut codebook, mut falls) = (bits as usize, DC[5], false);
-    for level in &mut levels[1..] {
-        let (code, bits) = codeword(peek(data, position), codebook)?;
-        position += bits as usize;
-        // An odd code reverses the direction of the previous difference.
-        falls = select_unpredictable(code == 0, false, falls ^ (code & 1 != 0));
-        dc += signed(code.div_ceil(2), falls);
-        *level = dc;
-        codebook = DC[(code as usize).min(DC.len() - 1)];
-    }
-    Ok(position)
+/// An array on the heap, which is never on the stack.
+fn boxed<T: Clone, const N: usize>(value: T) -> Box<[T; N]> {
+    let array = vec![value; N].try_into().ok();
+    array.expect("the length is that of the array")
 }
 
+/// `magnitude`, negated if `sign` is 1.
 #[inline(always)]
-fn signed(size: u32, is_negative: bool) -> i32 {
-    let size = size.cast_signed();
-    select_unpredictable(is_negative, -size, size)
+fn signed(magnitude: u32, sign: u32) -> i32 {
+    select(sign == 0, magnitude, magnitude.wrapping_neg()).cast_signed()
 }
 
-/// At least [`WINDOW_BITS`] bits from bit `position` on, left-aligned. Bits after the end are zero.
+/// The value and length of the codeword at the start of `window`. A length of 32 or more is invalid.
 #[inline(always)]
-fn peek(data: &[u8], position: usize) -> u64 {
-    let start = position / 8;
-    let word = match data.get(start..start + 8).and_then(<[u8]>::first_chunk) {
-        Some(bytes) => u64::from_be_bytes(*bytes),
-        None => last_bytes(data, start),
-    };
-    word << (position % 8)
-}
-
-/// The fewer than eight bytes from `start` on, left-aligned.
-#[inline(always)]
-fn last_bytes(data: &[u8], start: usize) -> u64 {
-    let Some(count @ 1..) = data.len().checked_sub(start) else {
-        return 0;
-    };
-    let word = match data.last_chunk() {
-        Some(bytes) => u64::from_be_bytes(*bytes),
-        None => data
-            .iter()
-            .fold(0, |word, byte| word << 8 | u64::from(*byte)),
-    };
-    word << (64 - count * 8)
-}
-
-/// The value and length of the codeword at the start of `window`.
-#[inline(always)]
-#[expect(
-    clippy::cast_possible_truncation,
-    reason = "the prefix limits the value to 25 bits"
-)]
-fn codeword(window: u64, codebook: Codebook) -> Result<(u32, u32), Error> {
+#[expect(clippy::cast_precision_loss, reason = "the value has 24 bits")]
+fn codeword(window: u32, codebook: Codebook) -> (u32, u32) {
     let Codebook {
         rice_order,
         golomb_order,
         prefix_max,
     } = codebook;
-    let prefix = window.leading_zeros();
-    if prefix > PREFIX_MAX {
-        return Err(Error::Damaged);
-    }
+
+    // A float's exponent counts the leading zeros, also in the lanes of AVX2.
+    let prefix = 150_u32.wrapping_sub(((window >> 8).cast_signed() as f32).to_bits() >> 23);
     let is_rice = prefix <= prefix_max;
-    let golomb_bits = (2 * prefix + golomb_order).wrapping_sub(prefix_max);
-    let bits = select_unpredictable(is_rice, prefix + 1 + rice_order, golomb_bits);
+    let golomb_bits = prefix
+        .wrapping_mul(2)
+        .wrapping_add(golomb_order)
+        .wrapping_sub(prefix_max);
+    let bits = select(is_rice, prefix.wrapping_add(1 + rice_order), golomb_bits);
+
     // The offset also removes the one bit that ends the prefix.
-    let offset = select_unpredictable(
+    let offset = select(
         is_rice,
         prefix.wrapping_sub(1) << rice_order,
         ((prefix_max + 1) << rice_order).wrapping_sub(1 << golomb_order),
     );
-    Ok((((window >> (64 - bits)) as u32).wrapping_add(offset), bits))
+    (
+        window
+            .wrapping_shr(bits.wrapping_neg())
+            .wrapping_add(offset),
+        bits,
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bits::{BitWriter, Bits};
+    use crate::encode::bits;
 
     #[test]
     fn every_codeword_of_the_encoder_is_read_back() {
         for codebook in [&[FIRST_DC][..], &DC, &RUN, &LEVEL].concat() {
-            for value in (0..600).chain([4095, 16_384, 32_767]) {
-                let mut bytes = Vec::new();
-                let mut writer = BitWriter::new(&mut bytes);
-                writer.code(codebook, value as usize);
-                writer.put(0b1011, 4);
-                writer.align();
-                let (found, bits) = codeword(peek(&bytes, 0), codebook).unwrap();
-                assert_eq!(found, value);
-                assert_eq!(peek(&bytes, bits as usize), 0b1011 << 60);
+            for value in (0..600).chain([4095, 8191, 16_000]) {
+                let (code, bits) = bits::codeword(codebook, value);
+                let window = code << (32 - bits) | u32::MAX >> bits;
+                assert_eq!(codeword(window, codebook), (value, bits));
             }
         }
     }

@@ -1,71 +1,61 @@
-//! Pure: the reduced inverse DCT, which turns the low frequencies of 8x8 blocks into fewer samples.
+//! Pure: the inverse DCT, from the lowest `N` x `N` frequencies of a block to as many samples.
 //!
-//! The weights are not those of a plain 4-point or 2-point inverse DCT. They are a least-squares
-//! fit to a full inverse DCT followed by the cubic filter of the `pixels` crate, so that a video is
-//! equally sharp on both paths. They are symmetric, so the image does not shift.
+//! For half size, the weights are not those of a plain 4-point inverse DCT. They are a least-squares
+//! fit to a full inverse DCT followed by a cubic filter, so that a video is equally sharp at both
+//! sizes. They are symmetric, so the image does not shift.
 
-use std::array::from_fn;
-
-use crate::tables::PROGRESSIVE_SCAN;
-use crate::transform::Lanes;
+use fearless_simd::prelude::*;
 
 /// The weight of the DC coefficient in one dimension, 1 / sqrt(8).
-const DC_WEIGHT: f32 = 0.353_553_4;
-/// The weights of frequencies 1 to 3 for the outer and the inner two of four samples.
-const OUTER: [f32; 3] = [0.464, 0.325, 0.110];
-const INNER: [f32; 3] = [0.194, -0.350, -0.371];
-/// The weight of frequency 1 for two samples.
-const PAIR: f32 = 0.330;
+const DC: f32 = 0.353_553_4;
 
-/// The index in the scan of each of the lowest 4x4 frequencies, by row and column.
-pub(super) const ORDER: [[usize; 4]; 4] = {
-    let mut order = [[0; 4]; 4];
-    let mut index = 0;
-    while index < 16 {
-        let position = PROGRESSIVE_SCAN[index] as usize;
-        order[position / 8][position % 8] = index;
-        index += 1;
-    }
-    order
+/// The weight of each frequency in each sample of the first half of a block. In the other half, the
+/// odd frequencies change their sign.
+const HALF: [[f32; 4]; 2] = [[DC, 0.464, 0.325, 0.110], [DC, 0.194, -0.350, -0.371]];
+const FULL: [[f32; 8]; 4] = {
+    // Half the cosines of 1 to 7 sixteenths of pi.
+    const A: f32 = 0.490_392_65;
+    const B: f32 = 0.461_939_75;
+    const C: f32 = 0.415_734_8;
+    const E: f32 = 0.277_785_12;
+    const F: f32 = 0.191_341_71;
+    const G: f32 = 0.097_545_16;
+    [
+        [DC, A, B, C, DC, E, F, G],
+        [DC, C, F, -G, -DC, -A, -B, -E],
+        [DC, E, -F, -A, -DC, G, B, C],
+        [DC, G, -B, -E, DC, C, -F, -A],
+    ]
 };
 
-/// Transforms eight blocks from `W` x `H` coefficients to as many samples. Both are 2 or 4.
+/// The weight of `frequency` in `sample`, for `N` samples per side.
 #[inline(always)]
-pub(super) fn inverse<const W: usize, const H: usize>(blocks: &mut [[Lanes; W]; H]) {
-    for x in 0..W {
-        let mut column: [Lanes; H] = from_fn(|y| blocks[y][x]);
-        one_direction(&mut column);
-        for (row, lanes) in blocks.iter_mut().zip(column) {
-            row[x] = lanes;
-        }
-    }
-    for row in blocks {
-        one_direction(row);
+pub(super) fn weight<const N: usize>(frequency: usize, sample: usize) -> f32 {
+    let weights = if N == 4 {
+        HALF.as_flattened()
+    } else {
+        FULL.as_flattened()
+    };
+    let weight = weights[sample.min(N - 1 - sample) * N + frequency];
+    if sample >= N / 2 && frequency % 2 == 1 {
+        -weight
+    } else {
+        weight
     }
 }
 
+/// Transforms one row or column of the block in each lane.
 #[inline(always)]
-fn one_direction(values: &mut [Lanes]) {
-    for lane in 0..8 {
-        match values {
-            [a, b] => {
-                let (even, odd) = (a[lane] * DC_WEIGHT, b[lane] * PAIR);
-                (a[lane], b[lane]) = (even + odd, even - odd);
-            }
-            [a, b, c, d] => {
-                let (mean, first, second, third) = (a[lane] * DC_WEIGHT, b[lane], c[lane], d[lane]);
-                let (even, odd) = (
-                    mean + second * OUTER[1],
-                    first * OUTER[0] + third * OUTER[2],
-                );
-                (a[lane], d[lane]) = (even + odd, even - odd);
-                let (even, odd) = (
-                    mean + second * INNER[1],
-                    first * INNER[0] + third * INNER[2],
-                );
-                (b[lane], c[lane]) = (even + odd, even - odd);
-            }
-            _ => unreachable!("a block has two or four samples per side"),
+pub(super) fn inverse<S: Simd, const N: usize>(values: [S::f32s; N]) -> [S::f32s; N] {
+    let mut samples = values;
+    for sample in 0..N / 2 {
+        let mut even = values[0] * weight::<N>(0, sample);
+        let mut odd = values[1] * weight::<N>(1, sample);
+        for pair in 1..N / 2 {
+            even += values[2 * pair] * weight::<N>(2 * pair, sample);
+            odd += values[2 * pair + 1] * weight::<N>(2 * pair + 1, sample);
         }
+        (samples[sample], samples[N - 1 - sample]) = (even + odd, even - odd);
     }
+    samples
 }

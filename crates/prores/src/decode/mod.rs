@@ -1,30 +1,31 @@
-//! Pure: decodes progressive ProRes 422 and 4444 at half the width and height.
+//! Pure: decodes ProRes 422 and 4444 at full or half size, and verifies coded frames.
 //!
-//! Only the lowest 4x4 frequencies of each 8x8 block are read and transformed, and even fewer if the
-//! chroma is subsampled further. Damage in the other frequencies therefore goes unnoticed.
+//! At half size, only the lowest 4x4 frequencies of each 8x8 block are read and transformed. Damage
+//! in the other frequencies therefore goes unnoticed. Alpha is never decoded.
 //!
 //! [`Frame::parse`] reads the headers, and [`Frame::bands`] splits the work into parts that the
-//! caller can run in parallel. Memory use does not depend on the input.
+//! caller can run in parallel.
 
 mod band;
 mod detail;
 mod entropy;
-#[cfg(test)]
-mod fuzz;
 mod header;
 mod inverse;
-#[cfg(test)]
-mod tests;
+mod verify;
+
+use fearless_simd::Level;
 
 pub use band::Band;
 
+use crate::Scan;
+use crate::slice::Position;
 use crate::tables::Matrices;
 
 /// Why a frame cannot be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The frame may be valid, but needs a full decoder.
-    #[error("ProRes {0} cannot be decoded at half resolution")]
+    /// The frame may be valid, but needs another decoder.
+    #[error("ProRes {0} is not supported")]
     Unsupported(&'static str),
     #[error("the ProRes frame is damaged")]
     Damaged,
@@ -32,29 +33,15 @@ pub enum Error {
     TargetTooSmall,
 }
 
-/// The sample format of the output, which is independent of that of the coded frame.
+/// The width and height of the output. Each value is the number of samples per side of a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Layout {
-    pub chroma: Chroma,
-    pub depth: Depth,
+pub enum Size {
+    Half = 4,
+    Full = 8,
 }
 
-/// Chroma subsampling of the output.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Chroma {
-    Yuv420,
-    Yuv422,
-}
-
-/// Bits per output sample.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Depth {
-    Eight,
-    /// Stored in little-endian 16-bit words.
-    Ten,
-}
-
-/// An output plane, whose lines start `stride` bytes apart.
+/// An output plane with one sample in each little-endian 16-bit word. Lines start `stride` bytes
+/// apart.
 #[derive(Debug)]
 pub struct Target<'a> {
     pub bytes: &'a mut [u8],
@@ -66,19 +53,36 @@ pub struct Target<'a> {
 pub struct Frame<'a> {
     width: u16,
     height: u16,
+    scan: Scan,
     colour: [u8; 3],
     is_444: bool,
+    /// Bits per alpha value; 0 without alpha.
+    alpha_bits: u32,
     matrices: Matrices,
-    /// Macroblocks per slice, except at the right edge.
-    widest_slice: usize,
-    slices_per_row: usize,
-    /// The size of each slice in bytes, big-endian. They add up to the length of `slices`.
-    slice_sizes: &'a [[u8; 2]],
-    slices: &'a [u8],
+    /// The slices of all pictures, sorted by row.
+    slices: Vec<Slice<'a>>,
+    /// The instruction set, which only tests change.
+    pub(crate) simd: Level,
+}
+
+/// A coded slice, whose header has not been read.
+#[derive(Debug, Clone, Copy)]
+struct Slice<'a> {
+    bytes: &'a [u8],
+    position: Position,
+    /// The first line of its picture: 1 in a bottom field, otherwise 0.
+    first_line: usize,
+}
+
+impl Size {
+    /// A width or height at this size, rounded up.
+    pub fn of(self, side: u16) -> u16 {
+        side.div_ceil(8 / self as u16)
+    }
 }
 
 impl Frame<'_> {
-    /// Width and height at full resolution.
+    /// Width and height at full size.
     pub fn coded_size(&self) -> (u16, u16) {
         (self.width, self.height)
     }
@@ -88,59 +92,62 @@ impl Frame<'_> {
         self.colour
     }
 
-    /// Width and height of each output plane in samples. Odd sizes are rounded up.
-    pub fn plane_sizes(&self, chroma: Chroma) -> [(usize, usize); 3] {
-        let [width, height] = [self.width, self.height].map(|side| usize::from(side).div_ceil(2));
-        let chroma = match chroma {
-            Chroma::Yuv420 => (width.div_ceil(2), height.div_ceil(2)),
-            Chroma::Yuv422 => (width.div_ceil(2), height),
+    /// Whether the output is 4:4:4 with 12 bits per sample. Otherwise it is 4:2:2 with 10 bits.
+    pub fn is_444(&self) -> bool {
+        self.is_444
+    }
+
+    /// Width and height of the Y, Cb and Cr planes of the output in samples.
+    pub fn plane_sizes(&self, size: Size) -> [(usize, usize); 3] {
+        let [width, height] = [self.width, self.height].map(|side| usize::from(size.of(side)));
+        let chroma_width = if self.is_444 {
+            width
+        } else {
+            width.div_ceil(2)
         };
-        [(width, height), chroma, chroma]
+        [width, chroma_width, chroma_width].map(|width| (width, height))
     }
 
     /// Splits the frame into at most `count` bands, which together fill the Y, Cb and Cr `targets`.
     /// The output does not depend on `count`.
     pub fn bands<'a>(
         &'a self,
-        layout: Layout,
+        size: Size,
         mut targets: [Target<'a>; 3],
         count: usize,
     ) -> Result<Vec<Band<'a>>, Error> {
-        let sample_bytes = match layout.depth {
-            Depth::Eight => 1,
-            Depth::Ten => 2,
-        };
-        for (target, (width, height)) in targets.iter_mut().zip(self.plane_sizes(layout.chroma)) {
-            let line_bytes = width * sample_bytes;
+        if size != Size::Full && self.scan != Scan::Progressive {
+            return Err(Error::Unsupported("with fields at half size"));
+        }
+
+        for (target, (width, height)) in targets.iter_mut().zip(self.plane_sizes(size)) {
             let last_line = target.stride.saturating_mul(height - 1);
-            let length = last_line.saturating_add(line_bytes);
-            if target.stride < line_bytes || target.bytes.len() < length {
+            let length = last_line.saturating_add(width * 2);
+            if target.stride < width * 2 || target.bytes.len() < length {
                 return Err(Error::TargetTooSmall);
             }
             *target = target.split_off(length);
         }
-        let lines_per_row = match layout.chroma {
-            Chroma::Yuv420 => [8, 4, 4],
-            Chroma::Yuv422 => [8; 3],
-        };
-        let rows = (self.slice_sizes.len() / self.slices_per_row).div_ceil(count.max(1));
-        let mut remaining = self.slices;
-        let bands = self.slice_sizes.chunks(rows * self.slices_per_row);
-        let bands = bands.map(|slice_sizes| {
-            let (slices, rest) = remaining.split_at(header::total(slice_sizes));
-            remaining = rest;
-            Band {
+
+        let slices_per_row = self.slices.partition_point(|slice| slice.position.row == 0);
+        let rows = (self.slices.len() / slices_per_row).div_ceil(count.max(1));
+        let lines = rows * 2 * size as usize * self.pictures();
+        let bands = self
+            .slices
+            .chunks(rows * slices_per_row)
+            .map(|slices| Band {
                 frame: self,
-                layout,
-                slice_sizes,
+                size,
                 slices,
-                targets: std::array::from_fn(|plane| {
-                    let target = &mut targets[plane];
-                    target.split_off(rows * lines_per_row[plane] * target.stride)
-                }),
-            }
-        });
+                targets: targets
+                    .each_mut()
+                    .map(|target| target.split_off(lines * target.stride)),
+            });
         Ok(bands.collect())
+    }
+
+    fn pictures(&self) -> usize {
+        self.scan.first_lines().len()
     }
 }
 
