@@ -1,60 +1,63 @@
 //! The GStreamer element around [`prores::decode`].
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use gst::glib;
 use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
 use gst_video::video_codec_state::Readable;
-use gst_video::{VideoCodecFrame, VideoCodecState, VideoFormat, VideoInfo};
+use gst_video::{VideoCodecFrame, VideoCodecState, VideoFormat};
 use parking_lot::Mutex;
-use prores::decode::{Band, Chroma, Depth, Frame, Layout, Target};
+use prores::decode::{Band, Error, Frame, Size, Target};
+use protocol::media::Resolution;
 
-use super::fallback::Fallback;
 use crate::base::subclass::describe_element;
+use crate::decode::decoder_errors;
 
 /// Each thread takes several bands in turn, because some parts of a frame take longer than others.
-const BANDS_PER_THREAD: usize = 8;
-
-/// Frames with a higher [`Frame::detail`] go to libavcodec. Up to 11, the SSIM of the encoded video
-/// was less than 0.001 below that of a full decode; at 16 it was 0.003 below.
-const DETAIL_MAX: f32 = 8.0;
+const BANDS_PER_THREAD: usize = 4;
 
 glib::wrapper! {
     pub(crate) struct HalfProres(ObjectSubclass<Decoder>)
         @extends gst_video::VideoDecoder, gst::Element, gst::Object;
 }
 
+impl HalfProres {
+    /// Sets the probed frame size, which is the only one that is halved, and the number of threads.
+    pub(super) fn configure(&self, coded: Resolution, threads: u16) {
+        let threads = usize::from(threads.max(1));
+        self.imp()
+            .settings
+            .get_or_init(|| Settings { coded, threads });
+    }
+}
+
 /// Implementation of [`HalfProres`].
 #[derive(Default)]
 pub(crate) struct Decoder {
-    settings: Mutex<Settings>,
+    settings: OnceLock<Settings>,
     stream: Mutex<Option<Stream>>,
 }
 
-/// The element's properties.
-#[derive(Default, Clone, Copy)]
 struct Settings {
-    /// The probed frame size. Frames of another size go to libavcodec, so a damaged header cannot
-    /// choose the size of our buffers.
-    coded_size: (u32, u32),
-    format: Option<VideoFormat>,
-    threads: u16,
+    coded: Resolution,
+    threads: usize,
 }
 
 /// State that lasts until the input caps change.
 struct Stream {
     input: VideoCodecState<'static, Readable>,
     output: Option<Output>,
-    fallback: Option<Fallback>,
 }
 
 /// The frames for which the source pad is negotiated.
-#[derive(PartialEq)]
-enum Output {
-    Half { colour: [u8; 3] },
-    Full(gst::Caps),
+#[derive(Clone, Copy, PartialEq)]
+struct Output {
+    format: VideoFormat,
+    width: u16,
+    height: u16,
+    colour: [u8; 3],
 }
 
 #[glib::object_subclass]
@@ -64,34 +67,7 @@ impl ObjectSubclass for Decoder {
     type ParentType = gst_video::VideoDecoder;
 }
 
-impl ObjectImpl for Decoder {
-    fn properties() -> &'static [glib::ParamSpec] {
-        static PROPERTIES: LazyLock<[glib::ParamSpec; 4]> = LazyLock::new(|| {
-            let number = |name| glib::ParamSpecUInt::builder(name).write_only().build();
-            let format = glib::ParamSpecString::builder("format")
-                .write_only()
-                .build();
-            [
-                number("coded-width"),
-                number("coded-height"),
-                number("max-threads"),
-                format,
-            ]
-        });
-        &*PROPERTIES
-    }
-
-    fn set_property(&self, _id: usize, value: &glib::Value, property: &glib::ParamSpec) {
-        let mut settings = self.settings.lock();
-        let number: u32 = value.get().unwrap_or(0);
-        match property.name() {
-            "coded-width" => settings.coded_size.0 = number,
-            "coded-height" => settings.coded_size.1 = number,
-            "max-threads" => settings.threads = number.try_into().unwrap_or(u16::MAX),
-            _ => settings.format = value.get().ok().map(VideoFormat::from_string),
-        }
-    }
-}
+impl ObjectImpl for Decoder {}
 
 impl GstObjectImpl for Decoder {}
 
@@ -118,7 +94,6 @@ impl VideoDecoderImpl for Decoder {
         *self.stream.lock() = Some(Stream {
             input: input.clone(),
             output: None,
-            fallback: None,
         });
         Ok(())
     }
@@ -132,63 +107,79 @@ impl VideoDecoderImpl for Decoder {
         }
     }
 
+    /// Treats damage as libavcodec does: drops a frame with bad headers, and conceals bad slices.
     fn handle_frame(
         &self,
-        mut frame: VideoCodecFrame<'_>,
+        mut output: VideoCodecFrame<'_>,
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
-        let coded = frame.input_buffer_owned().ok_or(gst::FlowError::Error)?;
-        let has_output = {
-            let mut stream = self.stream.lock();
-            let stream = stream.as_mut().ok_or(gst::FlowError::NotNegotiated)?;
-            self.decode_half(stream, &coded, &mut frame)?
-                || self.decode_full(stream, coded, &mut frame)?
+        let settings = self.settings.get().ok_or(gst::FlowError::NotNegotiated)?;
+        let coded = output.input_buffer_owned().ok_or(gst::FlowError::Error)?;
+        let bytes = coded.map_readable().map_err(|_| gst::FlowError::Error)?;
+        let frame = match Frame::parse(&bytes) {
+            Ok(frame) => frame,
+            Err(error) => {
+                decoder_errors::record(&error.to_string());
+                self.obj().release_frame(output);
+                return Ok(gst::FlowSuccess::Ok);
+            }
         };
-        if has_output {
-            return self.obj().finish_frame(frame);
-        }
-        self.obj().release_frame(frame);
-        Ok(gst::FlowSuccess::Ok)
+
+        let (width, height) = frame.coded_size();
+        let probed = (settings.coded.width, settings.coded.height);
+        let size = if (u32::from(width), u32::from(height)) == probed {
+            frame.smallest_size()
+        } else {
+            Size::Full
+        };
+
+        self.prepare_output(Output {
+            format: if frame.is_444() {
+                VideoFormat::Y44412le
+            } else {
+                VideoFormat::I42210le
+            },
+            width: size.of(width),
+            height: size.of(height),
+            colour: frame.colour(),
+        })?;
+        self.decode(&frame, size, settings.threads, &mut output)?;
+        self.obj().finish_frame(output)
     }
 }
 
 impl Decoder {
-    /// Decodes into a buffer from the pool. Returns `false` if the frame is unsupported, damaged or
-    /// too detailed.
-    fn decode_half(
-        &self,
-        stream: &mut Stream,
-        coded: &gst::Buffer,
-        output: &mut VideoCodecFrame<'_>,
-    ) -> Result<bool, gst::FlowError> {
+    /// Negotiates the source pad for `output`, unless the previous frame was the same.
+    fn prepare_output(&self, output: Output) -> Result<(), gst::FlowError> {
         let element = self.obj();
-        let bytes = coded.map_readable().map_err(|_| gst::FlowError::Error)?;
-        let Ok(frame) = Frame::parse(&bytes) else {
-            return Ok(false);
-        };
-        let (width, height) = frame.coded_size();
-        let (width, height) = (u32::from(width), u32::from(height));
-        let settings = *self.settings.lock();
-        if (width, height) != settings.coded_size
-            || !frame.detail().is_ok_and(|detail| detail <= DETAIL_MAX)
-        {
-            return Ok(false);
+        let mut stream = self.stream.lock();
+        let stream = stream.as_mut().ok_or(gst::FlowError::NotNegotiated)?;
+        if stream.output == Some(output) {
+            return Ok(());
         }
-        let format = settings.format.unwrap_or(VideoFormat::I420);
-        let layout = layout(format).ok_or(gst::FlowError::NotNegotiated)?;
-        let colour = frame.colour();
-        if stream.output != Some(Output::Half { colour }) {
-            let (width, height) = (width.div_ceil(2), height.div_ceil(2));
-            let mut state = element.set_output_state(format, width, height, Some(&stream.input))?;
-            let mut caps = state
-                .info()
-                .to_caps()
-                .map_err(|_| gst::FlowError::NotNegotiated)?;
-            let colorimetry = colorimetry(stream.input.caps(), colour);
-            caps.make_mut().set("colorimetry", colorimetry.to_string());
-            state.set_caps(&caps);
-            element.negotiate(state)?;
-            stream.output = Some(Output::Half { colour });
-        }
+
+        let (width, height) = (output.width.into(), output.height.into());
+        let mut state =
+            element.set_output_state(output.format, width, height, Some(&stream.input))?;
+        let caps = state.info().to_caps();
+        let mut caps = caps.map_err(|_| gst::FlowError::NotNegotiated)?;
+        let colorimetry = colorimetry(stream.input.caps(), output.colour);
+        caps.make_mut().set("colorimetry", colorimetry.to_string());
+        state.set_caps(&caps);
+
+        element.negotiate(state)?;
+        stream.output = Some(output);
+        Ok(())
+    }
+
+    /// Decodes `frame` into a buffer from the pool.
+    fn decode(
+        &self,
+        frame: &Frame<'_>,
+        size: Size,
+        threads: usize,
+        output: &mut VideoCodecFrame<'_>,
+    ) -> Result<(), gst::FlowError> {
+        let element = self.obj();
         element.allocate_output_frame(output, None)?;
         let state = element
             .output_state()
@@ -196,6 +187,7 @@ impl Decoder {
         let buffer = output.output_buffer_mut().ok_or(gst::FlowError::Error)?;
         let mut image = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, state.info())
             .map_err(|_| gst::FlowError::Error)?;
+
         let stride = |plane: usize| usize::try_from(image.plane_stride()[plane]).unwrap_or(0);
         let strides = [0, 1, 2].map(stride);
         let [luma, blue, red, _] = image.planes_data_mut();
@@ -203,81 +195,36 @@ impl Decoder {
             bytes,
             stride: strides[plane],
         });
-        let threads = usize::from(self.threads());
-        let bands = frame.bands(layout, targets, threads * BANDS_PER_THREAD);
-        Ok(bands.is_ok_and(|bands| decode_bands(bands, threads)))
-    }
+        let bands = frame.bands(size, targets, threads * BANDS_PER_THREAD);
 
-    /// Decodes with libavcodec. Returns `false` if it drops the frame.
-    fn decode_full(
-        &self,
-        stream: &mut Stream,
-        coded: gst::Buffer,
-        output: &mut VideoCodecFrame<'_>,
-    ) -> Result<bool, gst::FlowError> {
-        let element = self.obj();
-        if stream.fallback.is_none() {
-            let caps = stream
-                .input
-                .caps_owned()
-                .ok_or(gst::FlowError::NotNegotiated)?;
-            stream.fallback = Fallback::start(&caps, self.threads(), element.bus().as_ref());
+        if let Err(error) = decode_bands(bands.map_err(|_| gst::FlowError::Error)?, threads) {
+            decoder_errors::record(&error.to_string());
         }
-        let Some(fallback) = &stream.fallback else {
-            let missing = gst::CoreError::MissingPlugin;
-            gst::element_imp_error!(self, missing, ["avdec_prores could not be started"]);
-            return Err(gst::FlowError::Error);
-        };
-        let Some((mut buffer, caps)) = fallback.decode(coded)? else {
-            return Ok(false);
-        };
-        let full = Some(Output::Full(caps.clone()));
-        if stream.output != full {
-            let info = VideoInfo::from_caps(&caps).map_err(|_| gst::FlowError::NotNegotiated)?;
-            let mut state =
-                element.set_output_state(info.format(), info.width(), info.height(), None)?;
-            state.set_info(info);
-            state.set_caps(&caps);
-            element.negotiate(state)?;
-            stream.output = full;
-        }
-        // The buffer must be writable. If libavcodec still refers to it, this copies only metadata.
-        buffer.make_mut();
-        output.set_output_buffer(buffer);
-        Ok(true)
-    }
-
-    fn threads(&self) -> u16 {
-        self.settings.lock().threads.max(1)
+        Ok(())
     }
 }
 
-/// Decodes `bands` on the calling thread and up to `threads - 1` others. Returns `false` if one is
-/// damaged.
-fn decode_bands(bands: Vec<Band<'_>>, threads: usize) -> bool {
+/// Decodes all `bands`, even if one is damaged, on the calling thread and up to `threads - 1` others.
+fn decode_bands(bands: Vec<Band<'_>>, threads: usize) -> Result<(), Error> {
     let others = threads.min(bands.len()).saturating_sub(1);
     let bands = Mutex::new(bands.into_iter());
-    let work = || std::iter::from_fn(|| bands.lock().next()).all(|band| band.decode().is_ok());
-    std::thread::scope(|scope| {
-        // If a thread cannot be started, the others take its share.
-        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, work).ok();
-        let others: Vec<_> = (0..others).filter_map(spawn).collect();
-        work()
-            && others
-                .into_iter()
-                .all(|other| other.join().unwrap_or(false))
-    })
-}
-
-fn layout(format: VideoFormat) -> Option<Layout> {
-    let (chroma, depth) = match format {
-        VideoFormat::I420 => (Chroma::Yuv420, Depth::Eight),
-        VideoFormat::Y42b => (Chroma::Yuv422, Depth::Eight),
-        VideoFormat::I42010le => (Chroma::Yuv420, Depth::Ten),
-        VideoFormat::I42210le => (Chroma::Yuv422, Depth::Ten),
-        _ => return None,
+    let result = Mutex::new(Ok(()));
+    let work = || {
+        for band in std::iter::from_fn(|| bands.lock().next()) {
+            if let Err(error) = band.decode() {
+                *result.lock() = Err(error);
+            }
+        }
     };
-    Some(Layout { chroma, depth })
+
+    std::thread::scope(|scope| {
+        for _ in 0..others {
+            // If a thread cannot be started, the others take its share.
+            std::thread::Builder::new().spawn_scoped(scope, work).ok();
+        }
+        work();
+    });
+    result.into_inner()
 }
 
 /// The container's colour description, completed from the frame header as `avdec_prores` does it.
@@ -286,14 +233,17 @@ fn colorimetry(input: Option<&gst::CapsRef>, header: [u8; 3]) -> gst_video::Vide
         VideoColorMatrix as Matrix, VideoColorPrimaries as Primaries, VideoColorRange as Range,
         VideoColorimetry as Colorimetry, VideoTransferFunction as Transfer,
     };
+
     fn known<T: PartialEq + Copy>(value: Option<T>, unknown: T, default: T) -> T {
         value.filter(|value| *value != unknown).unwrap_or(default)
     }
+
     let text = input.and_then(|caps| caps.structure(0)?.get::<&str>("colorimetry").ok());
     let tagged = text.and_then(|text| text.parse::<Colorimetry>().ok());
     let [primaries, transfer, matrix] = header.map(u32::from);
     // In a ProRes header, 0 means unknown and not RGB.
     let matrix = known(Some(Matrix::from_iso(matrix)), Matrix::Rgb, Matrix::Unknown);
+
     Colorimetry::new(
         known(
             tagged.map(|it| it.range()),

@@ -1,37 +1,66 @@
-//! Compares the element with `avdec_prores`, on frames from libavcodec's encoders.
+//! Compares the element with `avdec_prores`.
 
-use gst_video::VideoFormat;
+use gst_video::{VideoFormat, VideoInfo};
+use prores::{Encoder, Format, Profile, Samples, Scan};
 use testkit_base::probe::ProbeBuilder;
 
 use super::*;
+use crate::base::pipeline::{self, Pipeline, Running, app_sink, app_source, chain, raw_video};
+use crate::decode::decoder_errors;
 
-/// Not a multiple of 16, and with slices of 8, 4 and 1 macroblocks.
-const SIZE: (u32, u32) = (200, 88);
+/// The size is not a multiple of 16, and has slices of 8, 4 and 1 macroblocks.
+const FORMAT: Format = Format {
+    profile: Profile::Hq,
+    width: 200,
+    height: 88,
+    scan: Scan::Progressive,
+    colour: [1, 1, 1],
+    pixel_aspect: (1, 1),
+    depth: 8,
+    alpha_depth: None,
+};
 const CAPS: &str = "video/x-prores,width=200,height=88,framerate=25/1";
-const KS: &str = "avenc_prores_ks";
 
 fn video() -> VideoTrack {
-    let mut video = ProbeBuilder::new(SIZE.0, SIZE.1, 1).build().video;
+    let mut video = ProbeBuilder::new(200, 88, 1).build().video;
     video.codec = "prores".to_owned();
     video.chroma = "4:2:2".to_owned();
     video
 }
 
-fn half(format: VideoFormat) -> String {
-    element(&video(), format, 3)
+fn half() -> Pipeline {
+    element(&video(), 3).into()
+}
+
+fn libavcodec() -> Pipeline {
+    pipeline::element("avdec_prores")
+        .set("max-threads", 1)
+        .into()
+}
+
+/// Follows any `decoder` with the elements that bring its output to the same size and format.
+fn to_half(decoder: Pipeline) -> Pipeline {
+    let size = Resolution {
+        width: 100,
+        height: 44,
+    };
+    chain![
+        decoder,
+        pipeline::element("videoconvert").set("dither", "none"),
+        pipeline::element("videoscale").set("method", "catrom"),
+        raw_video().with("format", VideoFormat::I420).size(size),
+    ]
 }
 
 /// Runs `frames` through `elements` at 25 fps, and returns all output.
-fn run(caps: &str, frames: &[Vec<u8>], elements: &str) -> Vec<gst::Sample> {
+fn run(caps: &str, frames: &[Vec<u8>], elements: Pipeline) -> Vec<gst::Sample> {
     gst::init().unwrap();
-    register().unwrap();
-    let text = format!(
-        "appsrc name=in format=time caps=\"{caps}\" ! {elements} ! appsink name=out sync=false wait-on-eos=false"
-    );
-    let pipeline: gst::Pipeline = gst::parse::launch(&text).unwrap().downcast().unwrap();
-    let source: gst_app::AppSrc = pipeline.by_name("in").unwrap().downcast().unwrap();
-    let sink: gst_app::AppSink = pipeline.by_name("out").unwrap().downcast().unwrap();
-    pipeline.set_state(gst::State::Playing).unwrap();
+    let sink = app_sink(0, 0).set("wait-on-eos", false);
+    let running = Running::build(&chain![app_source(), elements, sink]).unwrap();
+    let source = running.app_source().unwrap();
+    source.set_caps(Some(&caps.parse().unwrap()));
+    running.play().unwrap();
+
     for (number, frame) in (0..).zip(frames) {
         let mut buffer = gst::Buffer::from_slice(frame.clone());
         buffer
@@ -40,42 +69,40 @@ fn run(caps: &str, frames: &[Vec<u8>], elements: &str) -> Vec<gst::Sample> {
         source.push_buffer(buffer).unwrap();
     }
     source.end_of_stream().unwrap();
-    let ends = [gst::MessageType::Eos, gst::MessageType::Error];
-    let end = pipeline
-        .bus()
-        .unwrap()
-        .timed_pop_filtered(gst::ClockTime::from_seconds(60), &ends);
-    assert_eq!(
-        end.as_ref().map(|end| end.type_()),
-        Some(ends[0]),
-        "{end:?}"
-    );
-    let samples = std::iter::from_fn(|| sink.pull_sample().ok()).collect();
-    pipeline.set_state(gst::State::Null).unwrap();
-    samples
+    while !running.poll_bus().unwrap() {}
+
+    let sink = running.sink(0).unwrap();
+    std::iter::from_fn(|| sink.pull_sample().ok()).collect()
 }
 
 fn bytes(sample: &gst::Sample) -> Vec<u8> {
     sample.buffer().unwrap().map_readable().unwrap().to_vec()
 }
 
-/// A frame of coloured waves, converted to `format` and encoded.
-fn encoded(format: &str, encoder: &str) -> Vec<u8> {
-    let wave = |at: u32| u8::try_from(48 + (at % 320).abs_diff(160)).unwrap();
-    let plane = |(across, down)| {
-        (0..SIZE.0 * SIZE.1).map(move |at| wave(at % SIZE.0 * across + at / SIZE.0 * down))
-    };
-    let image = [(9, 7), (2, 3), (3, 1)]
-        .into_iter()
-        .flat_map(plane)
-        .collect();
-    let caps = CAPS.replace("x-prores", "x-raw,format=Y444");
-    let elements = format!("videoconvert ! video/x-raw,format={format} ! {encoder}");
-    bytes(&run(&caps, &[image], &elements)[0])
+fn info(sample: &gst::Sample) -> VideoInfo {
+    VideoInfo::from_caps(sample.caps().unwrap()).unwrap()
 }
 
-/// Elements that bring the output of any decoder to the same size and format.
-const TO_HALF: &str = "videoconvert dither=none ! videoscale method=catrom ! video/x-raw,format=I420,width=100,height=44";
+/// Coloured waves.
+fn waves(plane: usize, x: u16, y: u16) -> u16 {
+    let (across, down) = [(9, 7), (2, 3), (3, 1), (0, 0)][plane];
+    48 + ((x * across + y * down) % 320).abs_diff(160)
+}
+
+/// Diagonal stripes with a period of five pixels.
+fn stripes(_plane: usize, x: u16, y: u16) -> u16 {
+    [40, 40, 128, 210, 210][usize::from(x + y) % 5]
+}
+
+fn encoded(format: Format, pattern: fn(usize, u16, u16) -> u16) -> Vec<u8> {
+    let planes = [0, 1, 2, 3].map(|plane| -> Vec<u8> {
+        let line = |y| (0..format.width).flat_map(move |x| pattern(plane, x, y).to_le_bytes());
+        (0..format.height).flat_map(line).collect()
+    });
+    let stride = usize::from(format.width) * 2;
+    let samples = planes.each_ref().map(|bytes| Samples { bytes, stride });
+    Encoder::new(format).encode(&samples).unwrap()
+}
 
 fn assert_similar(found: &gst::Sample, expected: &gst::Sample, case: &str) {
     assert_eq!(
@@ -99,83 +126,44 @@ fn assert_similar(found: &gst::Sample, expected: &gst::Sample, case: &str) {
 }
 
 #[test]
-fn every_profile_matches_libavcodec() {
-    let cases = [
-        ("I422_10LE", "avenc_prores".to_owned()),
-        ("Y444_10LE", "avenc_prores".to_owned()),
-        ("I422_10LE", format!("{KS} profile=proxy")),
-        ("I422_10LE", format!("{KS} profile=lt mbs-per-slice=2")),
-        (
-            "I422_10LE",
-            format!("{KS} profile=standard quant-mat=proxy"),
-        ),
-        ("I422_10LE", format!("{KS} profile=hq")),
-        ("Y444_10LE", format!("{KS} profile=4")),
-        ("Y444_10LE", format!("{KS} profile=5 mbs-per-slice=1")),
-    ];
-    for (source, encoder) in cases {
-        let frames = [encoded(source, &encoder)];
-        let expected = run(CAPS, &frames, &format!("avdec_prores ! {TO_HALF}"));
-        for format in [
-            VideoFormat::I420,
-            VideoFormat::Y42b,
-            VideoFormat::I42010le,
-            VideoFormat::I42210le,
-        ] {
-            // The caps filter would reject the output of the fallback.
-            let elements = format!(
-                "{} ! video/x-raw,format={format},width=100 ! {TO_HALF}",
-                half(format)
-            );
-            let case = format!("{source} {encoder} to {format}");
-            assert_similar(&run(CAPS, &frames, &elements)[0], &expected[0], &case);
-        }
-    }
-}
-
-#[test]
-fn unsupported_and_damaged_frames_come_out_as_from_libavcodec() {
-    let good = encoded("I422_10LE", KS);
-    let alpha = encoded("A444_10LE", KS);
-    let interlaced = encoded("I422_10LE", &format!("{KS} flags=ildct"));
-    let mut bad_slice = good.clone();
-    let end = bad_slice.len();
-    bad_slice[end - 400..].fill(0xff);
-    let bad_header = vec![7; 100];
-    let frames = [
-        &alpha,
-        &good,
-        &interlaced,
-        &good,
-        &bad_header,
-        &good,
-        &bad_slice,
-        &good,
-    ]
-    .map(Vec::clone);
-
-    let width = |sample: &gst::Sample| {
-        sample
-            .caps()
-            .unwrap()
-            .structure(0)
-            .unwrap()
-            .get::<i32>("width")
-            .unwrap()
+fn every_kind_of_frame_matches_libavcodec() {
+    let full_chroma = Format {
+        profile: Profile::P4444,
+        ..FORMAT
     };
-    let decoder = half(VideoFormat::I420);
-    let widths: Vec<i32> = run(CAPS, &frames, &decoder).iter().map(width).collect();
-    assert_eq!(widths, [200, 100, 200, 100, 100, 200, 100]);
+    let alpha = Format {
+        alpha_depth: Some(8),
+        ..full_chroma
+    };
+    let fields = Format {
+        scan: Scan::TopFieldFirst,
+        ..FORMAT
+    };
+    let wider = Format {
+        width: 400,
+        ..FORMAT
+    };
+    let cases = [
+        (encoded(FORMAT, waves), VideoFormat::I42210le, 100),
+        (encoded(FORMAT, stripes), VideoFormat::I42210le, 200),
+        (encoded(full_chroma, waves), VideoFormat::Y44412le, 100),
+        (encoded(fields, waves), VideoFormat::I42210le, 200),
+        (encoded(alpha, waves), VideoFormat::Y44412le, 100),
+        (encoded(wider, waves), VideoFormat::I42210le, 400),
+    ];
 
-    let expected = run(
-        CAPS,
-        &frames,
-        &format!("avdec_prores max-threads=1 ! {TO_HALF}"),
-    );
-    let found = run(CAPS, &frames, &format!("{decoder} ! {TO_HALF}"));
-    assert_eq!(found.len(), expected.len());
-    // The damaged slices of frame 5 show whatever the buffer contained.
-    for number in [0, 1, 2, 3, 4, 6] {
+    let frames = cases.clone().map(|(frame, ..)| frame);
+    let decoded = run(CAPS, &frames, half());
+    let found = run(CAPS, &frames, to_half(half()));
+    let expected = run(CAPS, &frames, to_half(libavcodec()));
+
+    for (number, (_, format, width)) in cases.into_iter().enumerate() {
+        let info = info(&decoded[number]);
+        assert_eq!(
+            (info.format(), info.width()),
+            (format, width),
+            "frame {number}"
+        );
         assert_similar(
             &found[number],
             &expected[number],
@@ -185,24 +173,29 @@ fn unsupported_and_damaged_frames_come_out_as_from_libavcodec() {
 }
 
 #[test]
-fn very_detailed_frames_are_decoded_in_full() {
-    // Diagonal stripes with a period of five pixels.
-    let image =
-        (0..SIZE.0 * SIZE.1 * 3).map(|at| [40, 40, 128, 210, 210][(at + at / SIZE.0) as usize % 5]);
-    let caps = CAPS.replace("x-prores", "x-raw,format=Y444");
-    let frames = [bytes(
-        &run(&caps, &[image.collect()], &format!("videoconvert ! {KS}"))[0],
-    )];
-    let output = run(CAPS, &frames, &half(VideoFormat::I420));
-    let info = gst_video::VideoInfo::from_caps(output[0].caps().unwrap()).unwrap();
-    assert_eq!((info.width(), info.height()), SIZE);
+fn damage_is_reported_and_the_next_frame_is_intact() {
+    let good = encoded(FORMAT, waves);
+    let mut bad_slice = good.clone();
+    bad_slice[good.len() - 400..].fill(0xff);
+    let truncated = good[..good.len() - 1].to_vec();
+
+    for (damaged, count) in [(bad_slice, 3), (truncated, 2), (vec![7; 100], 2)] {
+        let frames = [good.clone(), damaged, good.clone()];
+        let errors = decoder_errors::count();
+        let found = run(CAPS, &frames, to_half(half()));
+        assert!(decoder_errors::count() > errors);
+
+        let expected = run(CAPS, &frames, to_half(libavcodec()));
+        assert_eq!((found.len(), expected.len()), (count, count));
+        assert_similar(&found[count - 1], &expected[count - 1], "the last frame");
+    }
 }
 
 /// In GStreamer 1.26, `avdec_prores` replaces the header's colours with defaults, so it is the
 /// reference only for the other tags.
 #[test]
 fn tags_come_from_the_container_and_then_the_frame_header() {
-    let mut frame = encoded("I422_10LE", KS);
+    let mut frame = encoded(FORMAT, waves);
     for (container, header, expected) in [
         ("", [1, 1, 1], "bt709"),
         ("", [2, 2, 2], "2:0:0:0"),
@@ -211,12 +204,12 @@ fn tags_come_from_the_container_and_then_the_frame_header() {
         (",colorimetry=(string)0:3:0:0", [9, 18, 9], "2:3:15:7"),
     ] {
         frame[22..25].copy_from_slice(&header);
-        let caps = |decoder: &str| {
+        let caps = |decoder: Pipeline| {
             let samples = run(&format!("{CAPS}{container}"), &[frame.clone()], decoder);
             samples[0].caps_owned().unwrap()
         };
         let other_tags = |caps: &gst::Caps| {
-            let info = gst_video::VideoInfo::from_caps(caps).unwrap();
+            let info = VideoInfo::from_caps(caps).unwrap();
             (
                 info.chroma_site(),
                 info.par(),
@@ -225,12 +218,12 @@ fn tags_come_from_the_container_and_then_the_frame_header() {
             )
         };
 
-        let own = caps(&half(VideoFormat::I42210le));
+        let own = caps(half());
         let colorimetry: &str = own.structure(0).unwrap().get("colorimetry").unwrap();
         assert_eq!(colorimetry, expected, "{container} {header:?}");
         assert_eq!(
             other_tags(&own),
-            other_tags(&caps("avdec_prores")),
+            other_tags(&caps(libavcodec())),
             "{container} {header:?}"
         );
     }
