@@ -11,7 +11,9 @@ use std::fmt::Debug;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use crate::math::{self, CHUNK, Planes, Rgb, Tetrahedra, Tetrahedron};
+use pixels::colour::{Tetrahedra, Tetrahedron};
+
+use crate::math::{self, CHUNK, Planes, Rgb};
 use crate::srgb;
 
 /// A view transform from linear AP1 to unclipped linear Rec.709.

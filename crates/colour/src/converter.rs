@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use pixels::colour::Step;
 use protocol::preset::Lut;
 use protocol::sequence::colour::{ColourSpace, Transform, View};
 
@@ -9,13 +10,12 @@ use crate::aces1::Aces1;
 use crate::aces2::Aces2;
 use crate::cache::Cache;
 use crate::gamut::Gamut;
-use crate::grade::Grade;
 use crate::lut::{Shaper, Table};
 use crate::math::{self, CHUNK, Matrix, Planes};
 use crate::samples::{Decoder, Row};
-use crate::{space, srgb};
+use crate::{grade, space, srgb};
 
-/// Why a converter cannot be made.
+/// Why a LUT cannot be applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Error {
     MissingLut,
@@ -26,7 +26,7 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::MissingLut => "the LUT of the view transform is missing",
-            Self::DamagedLut => "the LUT of the view transform is damaged",
+            Self::DamagedLut => "the LUT is damaged",
         })
     }
 }
@@ -52,7 +52,7 @@ struct Grading {
     decoder: Decoder,
     /// `None` if the samples are in that colour space already.
     encoding: Option<(Primaries, Shaper)>,
-    grade: Grade,
+    grade: Step,
 }
 
 /// Changes the primaries of linear light.
@@ -90,7 +90,7 @@ impl Converter {
                 let shaper = space::curve(input)
                     .filter(|_| input != source)
                     .map(Shaper::new);
-                (input, Output::Lut(shaper, Table::new(lut)))
+                (input, Output::Lut(shaper, Table::new(lut)?))
             }
             View::Aces1 if !source.is_display_referred() => {
                 (ColourSpace::Acescg, Output::Aces(Cache::new(Aces1::new())))
@@ -100,7 +100,7 @@ impl Converter {
             }
             View::Srgb | View::Aces1 | View::Aces2 => (ColourSpace::LinearRec709, Output::Plain),
         };
-        let grading = |cdl| Grading::new(transform.space, source, Grade::new(cdl));
+        let grading = |cdl| Grading::new(transform.space, source, grade::step(cdl));
         Ok(Self {
             transform,
             grading: transform.grade.as_ref().map(grading),
@@ -149,7 +149,7 @@ impl Converter {
                 Output::Aces(cache) => {
                     srgb::encode_pixels(&cache.apply(&mut planes, out.len()), out);
                 }
-                Output::Lut(_, table) => table.apply(&planes, out),
+                Output::Lut(_, table) => table.apply(&mut planes, out),
             }
         }
     }
@@ -171,7 +171,7 @@ impl Converter {
                         *pixel = srgb::encode_deep([red, green, blue]);
                     }
                 }
-                Output::Lut(_, table) => table.apply_deep(&planes, out),
+                Output::Lut(_, table) => table.apply_deep(&mut planes, out),
             }
         }
     }
@@ -194,7 +194,7 @@ impl Converter {
 }
 
 impl Grading {
-    fn new(source: ColourSpace, working: ColourSpace, grade: Grade) -> Self {
+    fn new(source: ColourSpace, working: ColourSpace, grade: Step) -> Self {
         let shaper = match working {
             _ if working == source => None,
             ColourSpace::Acescct => Some(Shaper::acescct()),
@@ -215,7 +215,7 @@ impl Grading {
             primaries.apply(&mut planes);
             shaper.apply(&mut planes);
         }
-        self.grade.apply_to_planes(&mut planes);
+        pixels::colour::apply(std::slice::from_ref(&self.grade), &mut planes);
         planes
     }
 }

@@ -8,7 +8,7 @@
 //! - sRGB and Rec.709 frames are already tone-mapped, so the ACES views treat them as the plain
 //!   view does. Rec.709 means a display gamma of 2.4 (BT.1886).
 //! - The output of a LUT is taken to be sRGB.
-//! - A [`Grade`] comes first, in the colour space that `Transform::grade_space` names.
+//! - A grade comes first, in the colour space that `Transform::grade_space` names.
 
 #![allow(
     clippy::unreadable_literal,
@@ -36,6 +36,5 @@ pub mod video;
 
 pub use converter::{Converter, Error};
 pub use exposure::Exposure;
-pub use grade::Grade;
 pub use identify::identify;
 pub use samples::Row;

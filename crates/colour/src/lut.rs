@@ -1,75 +1,46 @@
-//! Applies a studio's LUT with tetrahedral interpolation.
+//! Applies a studio's LUT to the frames of an image sequence.
 
+use pixels::colour::Step;
 use protocol::preset::Lut;
 
-use crate::math::{self, CHUNK, HALF_MAX, Interval, Planes, Tetrahedra};
+use crate::math::{self, CHUNK, HALF_MAX, Planes};
 use crate::space::Curve;
+use crate::{Error, video};
 
 #[derive(Debug)]
-pub(crate) struct Table {
-    size: u32,
-    domain: Interval,
-    /// Code values from 0 to 255. Red varies fastest.
-    entries: Vec<[f32; 4]>,
-}
+pub(crate) struct Table(Vec<Step>);
 
 impl Table {
-    /// `lut` must have passed [`Lut::check`].
-    pub(crate) fn new(lut: &Lut) -> Self {
-        let entries = lut.table.as_chunks().0.iter();
-        let entries = entries
-            .map(|&[red, green, blue]| [red, green, blue, 0].map(|value| f32::from(value) / 257.0));
-        Self {
-            size: lut.size.into(),
-            domain: Interval::new(lut.input.levels(true)),
-            entries: entries.collect(),
-        }
+    pub(crate) fn new(lut: &Lut) -> Result<Self, Error> {
+        video::lut::steps(lut, None, true).map(Self)
     }
 
-    /// Clips a chunk to the LUT's domain, and writes its codes.
-    pub(crate) fn apply<const N: usize>(&self, planes: &Planes, out: &mut [[u8; N]]) {
-        for (pixel, codes) in out.iter_mut().zip(&self.codes(planes, 1.0)) {
-            for channel in 0..3 {
-                pixel[channel] = codes[channel].to_le_bytes()[0];
+    /// Clips a chunk to the LUT's domain, and writes its codes. Overwrites `planes`.
+    pub(crate) fn apply<const N: usize>(&self, planes: &mut Planes, out: &mut [[u8; N]]) {
+        pixels::colour::apply(&self.0, planes);
+        for (channel, plane) in planes.iter().enumerate() {
+            for (pixel, value) in out.iter_mut().zip(plane) {
+                pixel[channel] = code(*value, 255.0)[0];
             }
         }
     }
 
     /// Like [`Self::apply`], with 16-bit codes.
-    pub(crate) fn apply_deep(&self, planes: &Planes, out: &mut [[u16; 3]]) {
-        for (pixel, codes) in out.iter_mut().zip(&self.codes(planes, 257.0)) {
-            *pixel = [0, 1, 2].map(|channel| u16::try_from(codes[channel]).unwrap_or(u16::MAX));
-        }
-    }
-
-    /// The 8-bit codes of a chunk, multiplied by `gain` before they are rounded.
-    #[inline]
-    fn codes(&self, planes: &Planes, gain: f32) -> [[u32; 4]; CHUNK] {
-        let strides = [1, self.size, self.size * self.size];
-        let diagonal = strides.iter().sum();
-        let cells = math::float(self.size - 1);
-        let mut origins = [0; CHUNK];
-        let mut fractions = [[0.0; CHUNK]; 3];
-        for axis in 0..3 {
-            for at in 0..CHUNK {
-                let position = math::clamp(self.domain.fraction(planes[axis][at]), 0.0, 1.0);
-                let (cell, fraction) = math::split(position * cells, cells);
-                origins[at] += cell * strides[axis];
-                fractions[axis][at] = fraction;
+    pub(crate) fn apply_deep(&self, planes: &mut Planes, out: &mut [[u16; 3]]) {
+        pixels::colour::apply(&self.0, planes);
+        for (channel, plane) in planes.iter().enumerate() {
+            for (pixel, value) in out.iter_mut().zip(plane) {
+                pixel[channel] = u16::from_le_bytes(code(*value, 65535.0));
             }
         }
-        let tetrahedra = Tetrahedra::new(&fractions, strides);
-        let mut codes = [[0; 4]; CHUNK];
-        for (at, codes) in codes.iter_mut().enumerate() {
-            let entry = |offset: u32| self.entries[(origins[at] + offset) as usize];
-            // Adding a little keeps rounding errors around 0 positive.
-            *codes = tetrahedra
-                .get(at)
-                .interpolate(diagonal, entry)
-                .map(|code| math::round((code + 0.001) * gain));
-        }
-        codes
     }
+}
+
+/// The little-endian code of `value`, where 1 has the code `white`.
+#[inline]
+fn code(value: f32, white: f32) -> [u8; 2] {
+    let [low, high, ..] = math::round(math::clamp(value, 0.0, 1.0) * white).to_le_bytes();
+    [low, high]
 }
 
 /// Encodes linear light with the curve that a LUT or a grade expects.

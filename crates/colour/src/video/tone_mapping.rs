@@ -12,11 +12,11 @@
     clippy::disallowed_types,
     clippy::iter_over_hash_type
 )]
-#![expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "colours are computed in floating point and clamped"
-)]
+
+use pixels::colour::{Lut, Step};
+
+use crate::curves;
+use crate::math::{self, Rgb};
 
 /// Transfer function of the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,14 +27,8 @@ pub enum Transfer {
     Hlg,
     /// SDR; only the primaries are those of BT.2020.
     Sdr,
-}
-
-/// Matrix coefficients that the source uses for YCbCr.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Matrix {
-    Bt2020,
-    Bt709,
-    Bt601,
+    /// SDR with the curve of sRGB (IEC 61966-2-1).
+    Srgb,
 }
 
 /// Colour primaries of the source.
@@ -49,10 +43,7 @@ pub enum Primaries {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Source {
     pub transfer: Transfer,
-    pub matrix: Matrix,
     pub primaries: Primaries,
-    /// Whether the source uses all 10-bit code values, not only 64 to 940.
-    pub full_range: bool,
     /// Peak luminance in nits.
     pub peak: f32,
 }
@@ -64,8 +55,10 @@ pub const DEFAULT_PEAK: f32 = 1000.0;
 /// Gamma of an SDR display (ITU-R BT.1886).
 const GAMMA: f32 = 2.4;
 
-/// Red, green, blue.
-type Rgb = [f32; 3];
+/// The step that converts the R′G′B′ of `source` to SDR in BT.709. It takes a while to compute.
+pub fn step(source: Source) -> Step {
+    Step::Lut(Lut::from_fn(&|rgb| source.to_sdr(rgb)))
+}
 
 /// Decodes PQ (ST 2084) to a fraction of 10 000 nits.
 fn pq_to_light(code: f32) -> f32 {
@@ -134,19 +127,6 @@ fn luminance(light: Rgb, luma: Rgb) -> f32 {
 }
 
 impl Source {
-    /// Converts normalised YCbCr to non-linear RGB.
-    fn to_rgb(self, y: f32, cb: f32, cr: f32) -> Rgb {
-        let (red, blue) = match self.matrix {
-            Matrix::Bt2020 => (0.2627, 0.0593),
-            Matrix::Bt709 => (0.2126, 0.0722),
-            Matrix::Bt601 => (0.299, 0.114),
-        };
-        let r = y + 2.0 * (1.0 - red) * cr;
-        let b = y + 2.0 * (1.0 - blue) * cb;
-        let g = (y - red * r - blue * b) / (1.0 - red - blue);
-        [r, g, b]
-    }
-
     /// Converts non-linear RGB to linear light, where 1 is SDR white.
     fn to_linear(self, rgb: Rgb) -> Rgb {
         match self.transfer {
@@ -158,13 +138,14 @@ impl Source {
                 scene.map(|light| light * gain * DEFAULT_PEAK / DIFFUSE_WHITE)
             }
             Transfer::Sdr => rgb.map(|code| code.clamp(0.0, 1.0).powf(GAMMA)),
+            Transfer::Srgb => rgb.map(|code| math::narrow(curves::srgb(code.into()))),
         }
     }
 
     /// The tone mapping curve of BT.2390, 5.4.1: it keeps dark values, and rolls off towards the
     /// peak.
     fn tone_map(self, light: f32) -> f32 {
-        if self.transfer == Transfer::Sdr || self.peak <= DIFFUSE_WHITE {
+        if matches!(self.transfer, Transfer::Sdr | Transfer::Srgb) || self.peak <= DIFFUSE_WHITE {
             return light.min(1.0);
         }
         let top = light_to_pq(self.peak / 10_000.0);
@@ -183,9 +164,9 @@ impl Source {
         pq_to_light(rolled_off * top) * 10_000.0 / DIFFUSE_WHITE
     }
 
-    /// Converts normalised YCbCr of the source to that of SDR: 0 to 1, and -0.5 to 0.5.
-    fn to_sdr(self, y: f32, cb: f32, cr: f32) -> [f32; 3] {
-        let light = self.to_linear(self.to_rgb(y, cb, cr));
+    /// Converts non-linear RGB of the source to that of SDR.
+    fn to_sdr(self, rgb: Rgb) -> Rgb {
+        let light = self.to_linear(rgb);
         let brightest = light.iter().copied().fold(0.0, f32::max);
         // The same factor for all three components preserves the hue.
         let share = if brightest > 1e-6 {
@@ -209,143 +190,24 @@ impl Source {
             1.0
         };
         sdr = sdr.map(|colour| (grey + (colour - grey) * keep).clamp(0.0, 1.0));
-        let [r, g, b] = sdr.map(|colour| colour.powf(1.0 / GAMMA));
-        let y = luminance([r, g, b], BT709_LUMA);
-        let cb = (b - y) / (2.0 * (1.0 - BT709_LUMA[2]));
-        let cr = (r - y) / (2.0 * (1.0 - BT709_LUMA[0]));
-        [y, cb, cr]
-    }
-}
-
-/// Steps of the LUT over 10 bits, for luma and chroma. With half as many, saturated colours are
-/// visibly off.
-const Y_STEPS: usize = 64;
-const C_STEPS: usize = 64;
-const Y_SHIFT: u32 = 4;
-const C_SHIFT: u32 = 4;
-/// Fractional bits of the 8-bit values in the LUT.
-const FRACTION_BITS: u32 = 6;
-
-/// One column of the LUT: the output colours for every luma step at one input chroma value.
-#[derive(Debug, Clone, Copy)]
-struct Column {
-    y: [u16; Y_STEPS + 1],
-    cb: [u16; Y_STEPS + 1],
-    cr: [u16; Y_STEPS + 1],
-}
-
-/// 3D LUT for one source.
-#[derive(Debug)]
-pub struct Lut3d {
-    columns: Vec<Column>,
-}
-
-/// The columns around a chroma value, with their weights in units of 1/256.
-#[derive(Debug, Clone, Copy)]
-pub struct Neighbours<'a> {
-    columns: [&'a Column; 4],
-    shares: [u32; 4],
-}
-
-impl Lut3d {
-    pub fn new(source: Source) -> Self {
-        let mut columns = Vec::with_capacity((C_STEPS + 1) * (C_STEPS + 1));
-        let (black, luma, chroma) = if source.full_range {
-            (0.0, 1023.0, 1023.0)
-        } else {
-            (64.0, 876.0, 896.0)
-        };
-        let code = |step: usize, shift: u32| (step << shift) as u16;
-        for cb in 0..=C_STEPS {
-            for cr in 0..=C_STEPS {
-                let mut column = Column {
-                    y: [0; Y_STEPS + 1],
-                    cb: [0; Y_STEPS + 1],
-                    cr: [0; Y_STEPS + 1],
-                };
-                for step in 0..=Y_STEPS {
-                    let difference =
-                        |step: usize| (f32::from(code(step, C_SHIFT)) - 512.0) / chroma;
-                    let bright = (f32::from(code(step, Y_SHIFT)) - black) / luma;
-                    let [y, b, r] = source.to_sdr(bright, difference(cb), difference(cr));
-                    let fixed_point = |value: f32| {
-                        let value = value * f32::from(1_u16 << FRACTION_BITS);
-                        value.round().clamp(0.0, 16_383.0) as u16
-                    };
-                    column.y[step] = fixed_point(16.0 + 219.0 * y);
-                    column.cb[step] = fixed_point(128.0 + 224.0 * b);
-                    column.cr[step] = fixed_point(128.0 + 224.0 * r);
-                }
-                columns.push(column);
-            }
-        }
-        Self { columns }
-    }
-
-    /// The columns around a 10-bit chroma value.
-    pub fn around(&self, cb: u16, cr: u16) -> Neighbours<'_> {
-        let (cb, cr) = (u32::from(cb & 1023), u32::from(cr & 1023));
-        let (low_b, low_r) = ((cb >> C_SHIFT) as usize, (cr >> C_SHIFT) as usize);
-        let (part_b, part_r) = (cb & 15, cr & 15);
-        let at = |b: usize, r: usize| &self.columns[b * (C_STEPS + 1) + r];
-        Neighbours {
-            columns: [
-                at(low_b, low_r),
-                at(low_b, low_r + 1),
-                at(low_b + 1, low_r),
-                at(low_b + 1, low_r + 1),
-            ],
-            shares: [
-                (16 - part_b) * (16 - part_r),
-                (16 - part_b) * part_r,
-                part_b * (16 - part_r),
-                part_b * part_r,
-            ],
-        }
-    }
-}
-
-impl Neighbours<'_> {
-    /// The 8-bit luma of a pixel with the 10-bit luma `y`.
-    #[inline]
-    pub fn luma(&self, y: u16) -> u8 {
-        self.value(y, |column| &column.y)
-    }
-
-    /// The 8-bit chroma at that luma.
-    #[inline]
-    pub fn chroma(&self, y: u16) -> (u8, u8) {
-        (
-            self.value(y, |column| &column.cb),
-            self.value(y, |column| &column.cr),
-        )
-    }
-
-    #[inline]
-    fn value(&self, y: u16, values: impl Fn(&Column) -> &[u16; Y_STEPS + 1]) -> u8 {
-        let y = u32::from(y & 1023);
-        let (low, part) = ((y >> Y_SHIFT) as usize, y & 15);
-        let mut sum = 0;
-        for (column, share) in self.columns.iter().zip(self.shares) {
-            let values = values(column);
-            let (a, b) = (u32::from(values[low]), u32::from(values[low + 1]));
-            sum += share * (a * (16 - part) + b * part);
-        }
-        // Round, and shift out the fractional bits: 8 from the column weights, 4 from the position
-        // between two luma steps, and `FRACTION_BITS` from the LUT values.
-        ((sum + (1 << (11 + FRACTION_BITS))) >> (12 + FRACTION_BITS)) as u8
+        sdr.map(|colour| colour.powf(1.0 / GAMMA))
     }
 }
 
 #[cfg(test)]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "code values are rounded"
+)]
 mod tests {
+    use pixels::stage::{Description, Layout, Model, Plane, Stage, Subsampling};
+
     use super::*;
 
     const PQ: Source = Source {
         transfer: Transfer::Pq,
-        matrix: Matrix::Bt2020,
         primaries: Primaries::Bt2020,
-        full_range: false,
         peak: DEFAULT_PEAK,
     };
 
@@ -354,10 +216,29 @@ mod tests {
         (64.0 + 876.0 * light_to_pq(nits / 10_000.0)).round() as u16
     }
 
-    fn mapped(lut: &Lut3d, [y, cb, cr]: [u16; 3]) -> [u8; 3] {
-        let around = lut.around(cb, cr);
-        let (b, r) = around.chroma(y);
-        [around.luma(y), b, r]
+    /// The 8-bit BT.709 pixel for a 10-bit BT.2020 pixel in the limited range.
+    fn mapped(step: &Step, pixel: [u16; 3]) -> [u8; 3] {
+        let chroma = [Subsampling::Full; 2];
+        let layout = |kr_kb, depth| Layout::planar(1, 1, Model::Yuv { kr_kb, chroma }, depth);
+        let description = Description {
+            colour: vec![step.clone()],
+            ..Description::new(layout((0.2627, 0.0593), 10), layout((0.2126, 0.0722), 8))
+        };
+
+        let (input, mut output, stride) = (pixel.map(u16::to_le_bytes), [[0]; 3], 2);
+        let from = input.each_ref().map(|word| Plane {
+            bytes: &word[..],
+            stride,
+        });
+        let mut to = output.each_mut().map(|byte| Plane {
+            bytes: &mut byte[..],
+            stride,
+        });
+        Stage::new(&description, 1)
+            .unwrap()
+            .run(&from, &mut to)
+            .unwrap();
+        output.map(|[byte]| byte)
     }
 
     #[test]
@@ -377,7 +258,7 @@ mod tests {
 
     #[test]
     fn greys_stay_grey_and_keep_their_order() {
-        let lut = Lut3d::new(PQ);
+        let lut = step(PQ);
         let mut before = 0;
         for code in 64..=940 {
             let [y, cb, cr] = mapped(&lut, [code, 512, 512]);
@@ -396,7 +277,7 @@ mod tests {
 
     #[test]
     fn grey_card_and_diffuse_white_have_sdr_levels() {
-        let lut = Lut3d::new(PQ);
+        let lut = step(PQ);
         // An 18 % grey card has 26 nits. BT.709 encodes it as 41 to 43 %, which is 106 to 110.
         let card = mapped(&lut, [pq_code(26.0), 512, 512])[0];
         assert!((104..=112).contains(&card), "{card}");
@@ -414,7 +295,7 @@ mod tests {
             [0.0691, 0.9195, 0.0114],
             [0.0164, 0.0880, 0.8956],
         ];
-        let lut = Lut3d::new(PQ);
+        let lut = step(PQ);
         // Half-saturated colours, as cameras record them, and fully saturated ones, for which one
         // step of the LUT is large.
         for (sdr, tolerance) in [
@@ -455,7 +336,7 @@ mod tests {
 
     #[test]
     fn colours_outside_bt709_keep_their_hue() {
-        let lut = Lut3d::new(PQ);
+        let lut = step(PQ);
         // Pure green of BT.2020 at 100 nits is outside the BT.709 gamut. It must remain a strong
         // green.
         let level = light_to_pq(0.01);
@@ -476,17 +357,25 @@ mod tests {
             transfer: Transfer::Sdr,
             ..PQ
         };
-        let lut = Lut3d::new(bt2020);
+        let lut = step(bt2020);
         for (code, expected) in [(64, 16_u8), (502, 126), (940, 235)] {
             let [y, cb, cr] = mapped(&lut, [code, 512, 512]);
             assert!(y.abs_diff(expected) <= 1, "{code}: {y}");
             assert_eq!((cb, cr), (128, 128));
         }
-        let full = Lut3d::new(Source {
-            full_range: true,
-            ..bt2020
-        });
-        assert_eq!(mapped(&full, [0, 512, 512])[0], 16);
-        assert!(mapped(&full, [1023, 512, 512])[0] >= 234);
+    }
+
+    #[test]
+    fn srgb_keeps_its_light_on_a_bt1886_display() {
+        let steps = [step(Source {
+            transfer: Transfer::Srgb,
+            primaries: Primaries::Bt709,
+            ..PQ
+        })];
+        // The sRGB codes of 1 %, 18 % and 100 % of white.
+        let found = pixels::colour::apply_to_pixel(&steps, [0.0999, 0.4614, 1.0]);
+        for (found, light) in found.into_iter().zip([0.01_f32, 0.18, 1.0]) {
+            assert!((found - light.powf(1.0 / GAMMA)).abs() < 1e-3, "{light}");
+        }
     }
 }

@@ -208,7 +208,8 @@ fn d_log(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use colour::gamut::applied;
-    use colour::video::lut::Transform;
+    use pixels::colour::apply_to_pixel;
+    use pixels::colour::math::narrow;
 
     use super::*;
 
@@ -282,27 +283,20 @@ mod tests {
 
     /// Passes the manufacturers' values through the step that workers apply to frames.
     #[test]
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "the levels fit into a word"
-    )]
     fn both_ranges_give_the_published_light() {
         let tables = CODES.into_iter().map(|it| (it, true));
         for ((name, values), is_code) in tables.chain(SIGNALS.map(|it| (it, false))) {
             let lut = super::super::lut(find(name).unwrap());
             for is_full_range in [false, true] {
-                let transform = Transform::new(lut.clone(), None, is_full_range);
+                let steps = colour::video::lut::steps(&lut, None, is_full_range).unwrap();
                 for (value, light) in values {
                     let level = match (is_code, is_full_range) {
                         (true, true) => value / 1023.0,
                         (true, false) => (value - 64.0) / 876.0,
                         (false, _) => *value,
                     };
-                    let mut pixel = [((4096.0 + 56064.0 * level) as u16).to_le_bytes(); 4];
-                    transform.apply_to_line(pixel.as_flattened_mut(), 1, true);
 
-                    let found = (f64::from(u16::from_le_bytes(pixel[2])) - 4096.0) / 56064.0;
+                    let found = f64::from(apply_to_pixel(&steps, [narrow(level); 3])[1]);
                     let [expected, ..] = super::super::table::to_display([*light; 3]);
                     assert!(
                         (found - expected).abs() < 2.0 / 255.0,
