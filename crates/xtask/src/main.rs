@@ -4,6 +4,7 @@
 //! - `cargo xtask docs` regenerates the reference pages and checks the manual.
 
 mod docs;
+mod floors;
 mod headers;
 mod layout;
 mod levels;
@@ -29,6 +30,7 @@ fn main() -> ExitCode {
 /// All complaints about the sources, sorted by path.
 fn check(tree: &Tree) -> Vec<Complaint> {
     let mut complaints = headers::check(tree);
+    complaints.extend(floors::check(tree));
     complaints.extend(layout::check(tree));
     complaints.extend(levels::check(tree));
     complaints.extend(output::check(tree));

@@ -1,6 +1,8 @@
 //! GStreamer plumbing that knows nothing of media files or jobs.
 
 pub mod cpu_wait;
+#[cfg(test)]
+pub(crate) mod fixtures;
 pub(crate) mod installed;
 pub(crate) mod parser_log;
 pub mod pipeline;

@@ -2,7 +2,7 @@
 
 /// Creating an element loads its plug-in and initialises its class. `libav` alone loads a hundred
 /// libraries. None of these starts a thread or opens a device.
-const ELEMENTS: [&str; 29] = [
+const ELEMENTS: [&str; 28] = [
     "aacparse",
     "appsink",
     "appsrc",
@@ -29,7 +29,6 @@ const ELEMENTS: [&str; 29] = [
     "tee",
     "typefind",
     "videoconvert",
-    "videoscale",
     "webpenc",
     "x264enc",
 ];

@@ -1,25 +1,4 @@
-//! The parts that all of our own GStreamer elements share: registration, metadata and pads.
-
-use std::collections::BTreeSet;
-
-use gst::glib;
-use parking_lot::Mutex;
-use protocol::failure::Failure;
-
-use crate::base::pipeline::internal;
-
-/// Makes the element type `kind` available to pipelines as `name`. Repeated calls have no effect.
-pub(crate) fn register(name: &'static str, kind: glib::Type) -> Result<(), Failure> {
-    static REGISTERED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
-
-    let mut registered = REGISTERED.lock();
-    if !registered.contains(name) {
-        gst::Element::register(None, name, gst::Rank::NONE, kind)
-            .map_err(|error| internal(&format!("{name} cannot be registered: {error}")))?;
-        registered.insert(name);
-    }
-    Ok(())
-}
+//! The parts that all of our own GStreamer elements share: metadata and pads.
 
 /// The template of a pad that always exists. Pads are named after their direction.
 pub(crate) fn pad_template(name: &str, caps: &gst::Caps) -> gst::PadTemplate {

@@ -14,13 +14,14 @@ use protocol::media::fallback::index_mismatch;
 use protocol::media::manifest::SeamFrame;
 use protocol::media::{FrameRange, FrameRate};
 
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running, on_buffer};
+use crate::decode::attempt::{self, Threads};
 use crate::decode::decoder_errors;
 use crate::decode::evidence::{Cause, Coded, Evidence};
 use crate::decode::fingerprint::Fingerprint;
-use crate::decode::frame_order::{Expected, FrameOrder, Mismatch, Start};
-use crate::jobs::fallback::{self, Threads};
+use crate::decode::frame_order::{FrameOrder, Mismatch};
 use crate::source::check::Refusal;
+use crate::source::frame_list::{FrameList, Start};
 use crate::source::numbering::Numbering;
 
 /// Number of frames that a piece decodes past its end. The first is usually a keyframe, and the
@@ -70,17 +71,16 @@ struct State {
 }
 
 impl DecoderCheck {
-    /// Installs the check in `running`, where the source's frames pass `coded`. With `has_lead_in`,
-    /// the decoder also gets frames whose references are missing, and which aren't shown.
-    pub(crate) fn install(
-        running: &Running,
-        coded: &gst::Pad,
-        numbering: Numbering,
-        expected: Expected,
-        has_lead_in: bool,
-    ) -> Result<Self, Failure> {
-        let pad = running.element(Pipeline::DECODED)?.static_pad("src");
-        let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
+    /// Installs the check in `running`. It drops the frames that are hidden or not in `list`, and
+    /// gives the others their presentation times.
+    pub(crate) fn install(running: &Running, list: FrameList) -> Result<Self, Failure> {
+        let FrameList {
+            coded,
+            numbering,
+            expected,
+            has_lead_in,
+        } = list;
+        let pad = running.pad(Pipeline::DECODED, "src")?;
 
         decoder_errors::listen();
         let has_all_references = !has_lead_in || expected.start == Start::File;
@@ -96,8 +96,8 @@ impl DecoderCheck {
             has_intact_keyframe: false,
             complaints: has_all_references.then(decoder_errors::count_with_rejections),
             discarded: decoder_errors::discarded(),
-            evidence: watch_input(coded),
-            threads: fallback::threads(),
+            evidence: watch_input(&coded),
+            threads: attempt::threads(),
             damage: Vec::new(),
             skipped: None,
             miscounted: None,
@@ -105,7 +105,7 @@ impl DecoderCheck {
             seams: Vec::new(),
             has_ended: false,
         })));
-        fallback::report_damage_of(&check);
+        attempt::report_damage_of(&check);
 
         let (shared, failure_slot) = (check.clone(), running.failure_slot());
         let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
@@ -172,19 +172,15 @@ impl DecoderCheck {
 fn watch_input(coded: &gst::Pad) -> Arc<Mutex<Evidence>> {
     let evidence = Arc::new(Mutex::new(Evidence::default()));
     let shared = Arc::clone(&evidence);
-    coded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if let Some(buffer) = info.buffer() {
-            let frame = if buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {
-                Coded::Delta
-            } else {
-                let discarded = decoder_errors::discarded();
-                Coded::Key { discarded }
-            };
-            shared
-                .lock()
-                .input(buffer.pts().map(gst::ClockTime::nseconds), frame);
-        }
-        gst::PadProbeReturn::Ok
+    on_buffer(coded, move |_, buffer| {
+        let frame = if buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {
+            Coded::Delta
+        } else {
+            let discarded = decoder_errors::discarded();
+            Coded::Key { discarded }
+        };
+        let pts = buffer.pts().map(gst::ClockTime::nseconds);
+        shared.lock().input(pts, frame);
     });
     evidence
 }
@@ -193,8 +189,7 @@ fn watch_input(coded: &gst::Pad) -> Arc<Mutex<Evidence>> {
 /// do, because stopping the pipeline clears it while the decoder is still draining.
 fn watch_gate(running: &Running) -> Arc<AtomicBool> {
     let is_closed = Arc::new(AtomicBool::new(false));
-    let gate = running.element(Pipeline::GATE).ok();
-    if let Some(pad) = gate.and_then(|gate| gate.static_pad("src")) {
+    if let Ok(pad) = running.pad(Pipeline::GATE, "src") {
         let flag = Arc::clone(&is_closed);
         pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |_, info| {
             let is_end = info.event().map(|it| it.type_()) == Some(gst::EventType::Eos);

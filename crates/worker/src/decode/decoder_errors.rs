@@ -115,7 +115,7 @@ fn add_log_function() {
     });
 }
 
-fn record(error: &str) {
+pub(super) fn record(error: &str) {
     if error.contains(NO_BUFFER) {
         if IS_DISCARDED.get().is_some() {
             IS_DISCARDED.set(Some(true));

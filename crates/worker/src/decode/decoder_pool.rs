@@ -14,21 +14,16 @@ use gst_video::prelude::*;
 use gst_video::{VideoInfo, VideoMeta};
 use parking_lot::Mutex;
 
+use crate::base::pipeline::factory_name;
+
 /// Decoders that never write to a frame after they have output it.
 const DECODERS: [&str; 2] = ["avdec_h264", "avdec_h265"];
 
-/// Offers a [`DecoderPool`] to each of the [`DECODERS`] in `pipeline`.
-pub(crate) fn install(pipeline: &gst::Pipeline) {
-    let is_listed = |element: &&gst::Element| {
-        let factory = element.factory();
-        factory.is_some_and(|factory| DECODERS.contains(&factory.name().as_str()))
-    };
+/// Offers a [`DecoderPool`] to `decoder`, if it is one of the [`DECODERS`].
+pub(super) fn install(decoder: &gst::Element) {
     let answered = gst::PadProbeType::QUERY_DOWNSTREAM | gst::PadProbeType::PULL;
-    let elements = pipeline.children();
-    for pad in elements
-        .iter()
-        .filter(is_listed)
-        .flat_map(ElementExtManual::src_pads)
+    if DECODERS.contains(&factory_name(decoder).as_str())
+        && let Some(pad) = decoder.static_pad("src")
     {
         pad.add_probe(answered, |_, info| {
             if let Some(query) = info.query_mut()

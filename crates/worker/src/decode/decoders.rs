@@ -11,8 +11,9 @@ use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::{VideoCodecFrameFlags, VideoDecoder};
 
-use crate::decode::decoder_errors;
-use crate::jobs::fallback::{self, Threads};
+use super::attempt::{self, Threads};
+use super::decoder_errors;
+use crate::base::pipeline::factory_name;
 
 const THREADS: &str = "max-threads";
 /// H.264 has at most this many references, and each try adds at least one stand-in.
@@ -21,34 +22,33 @@ const REFERENCES_MAX: usize = 16;
 /// A test's replacement for [`keep_newest_frame`].
 pub(crate) static RACE_WORKAROUND: OnceLock<fn(&gst::Element)> = OnceLock::new();
 
-/// Prepares the video decoders in `pipeline`.
-pub(crate) fn prepare(pipeline: &gst::Pipeline) {
-    for element in pipeline.iterate_recurse().into_iter().flatten() {
-        let Some(name) = element.factory().map(|factory| factory.name()) else {
-            continue;
-        };
-        if name == "alphacombine" {
-            keep_last_frame(&element);
-        }
-        if !element.is::<VideoDecoder>() {
-            continue;
-        }
+/// Prepares `element` if it is a video decoder, or else the decoders in it.
+pub(crate) fn prepare(element: &gst::Element) {
+    let name = factory_name(element);
+    if let Some(bin) = element.downcast_ref::<gst::Bin>() {
+        bin.children().iter().for_each(prepare);
+    }
+    if name == "alphacombine" {
+        keep_last_frame(element);
+    }
+    if !element.is::<VideoDecoder>() {
+        return;
+    }
 
-        decoder_errors::listen();
-        if !name.starts_with("avdec_") || element.find_property(THREADS).is_none() {
-            continue;
-        }
-        if fallback::threads() == Some(Threads::One) {
-            element.set_property(THREADS, 1_i32);
-        }
+    decoder_errors::listen();
+    if !name.starts_with("avdec_") || element.find_property(THREADS).is_none() {
+        return;
+    }
+    if attempt::threads() == Some(Threads::One) {
+        element.set_property(THREADS, 1_i32);
+    }
 
-        let has_threads = element.property::<i32>(THREADS) != 1;
-        match (name.as_str(), has_threads, RACE_WORKAROUND.get()) {
-            ("avdec_h264", false, _) => resend_discarded_frames(&element),
-            ("avdec_h264" | "avdec_h265", _, Some(replacement)) => replacement(&element),
-            ("avdec_h264" | "avdec_h265", true, None) => keep_newest_frame(&element),
-            _ => {}
-        }
+    let has_threads = element.property::<i32>(THREADS) != 1;
+    match (name.as_str(), has_threads, RACE_WORKAROUND.get()) {
+        ("avdec_h264", false, _) => resend_discarded_frames(element),
+        ("avdec_h264" | "avdec_h265", _, Some(replacement)) => replacement(element),
+        ("avdec_h264" | "avdec_h265", true, None) => keep_newest_frame(element),
+        _ => {}
     }
 }
 

@@ -10,35 +10,13 @@ use std::ops::Range;
 
 use protocol::media::fallback::RenderPath;
 
+use crate::source::frame_list::{Expected, Start};
+
 /// A frame that is this far behind can't be late because of reordering, so it is lost.
 pub(crate) const REORDERED_MAX: u64 = 16;
 /// Number of frames that a decoder can output after the last one. libav repeats the last frame of
 /// some MPEG-4 streams.
 const SURPLUS_MAX: u64 = 2;
-
-/// What a decoder must output.
-#[derive(Debug, Clone)]
-pub(crate) struct Expected {
-    /// The source frames, in this order.
-    pub(crate) frames: Range<u64>,
-    pub(crate) path: RenderPath,
-    /// Whether the frame rate is variable. Its conversion then fills gaps by itself.
-    pub(crate) is_variable: bool,
-    pub(crate) start: Start,
-    /// Whether the data of some frames is known to be lost.
-    pub(crate) is_damaged: bool,
-    /// Whether no frames follow `frames`.
-    pub(crate) is_to_end: bool,
-}
-
-/// Where decoding starts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Start {
-    /// At the start of the video.
-    File,
-    /// At a frame that the container lists as a keyframe.
-    Seek,
-}
 
 /// How the decoder's output differs from what is expected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

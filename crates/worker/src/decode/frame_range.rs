@@ -64,9 +64,6 @@ enum FrameAction {
 /// edit list.
 pub(crate) fn install(pad: &gst::Pad, timing: Timing) {
     drop_events_at_end(pad);
-    if timing.variable {
-        crate::decode::source_times::restore(pad);
-    }
     let gate = Mutex::new(FrameFilter {
         arrived: match timing.numbering {
             FrameNumbering::ArrivalFrom(first) => first,

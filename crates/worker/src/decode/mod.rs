@@ -1,23 +1,32 @@
-//! Decodes a source to progressive frames at a constant rate, and checks that none is lost.
+//! Decodes a source at its constant frame rate, and checks that no frame is lost.
+//!
+//! A job describes its pipeline as a [`VideoDecoder`], the [`gate`] and its own elements, and runs
+//! that for a range of frames with [`range::Decoding`].
 
+pub(crate) mod attempt;
 pub(crate) mod audio;
 pub(crate) mod coded_samples;
 pub(crate) mod colour;
 pub(crate) mod conform;
-pub(crate) mod constant_rate;
+mod constant_rate;
 pub(crate) mod decoder_check;
 pub(crate) mod decoder_errors;
-pub(crate) mod decoder_pool;
+mod decoder_pool;
 pub(crate) mod decoders;
+mod deinterlace;
 pub mod elements;
 pub(crate) mod evidence;
 pub(crate) mod fingerprint;
-pub(crate) mod first_field;
-pub(crate) mod frame_order;
+mod frame_order;
 pub(crate) mod frame_range;
+pub(crate) mod gpu;
 pub(crate) mod half_prores;
 pub(crate) mod pixel_format;
 pub(crate) mod range;
 pub(crate) mod shared_frames;
-pub(crate) mod skip_deblocking;
-pub(crate) mod source_times;
+mod skip_deblocking;
+mod uncoded_frames;
+
+pub(crate) use self::deinterlace::{Deinterlace, deinterlace};
+pub(crate) use self::elements::{VideoDecoder, for_codec, gate};
+pub(crate) use self::range::open;

@@ -11,28 +11,39 @@ use protocol::media::FrameRange;
 use protocol::media::manifest::SeamFrame;
 use protocol::media::probe::Probe;
 
+use super::{deinterlace, uncoded_frames};
 use crate::base::cpu_wait::Timeout;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running, internal, on_buffer};
 use crate::decode::constant_rate::{self, FrameSchedule};
 use crate::decode::decoder_check::{DecoderCheck, OVERLAP};
 use crate::decode::frame_range::{self, FrameNumbering, Timing};
 use crate::decode::shared_frames::FrameReceiver;
-use crate::jobs::ladder::{pad, pipeline};
-use crate::source::Input;
-use crate::source::codec::VideoCodec;
+use crate::source::codec::{VideoCodec, is_progressive};
+use crate::source::{Input, Supplier, demuxed_video};
 
 /// Time limit for the frames past the end of a piece, once its own are encoded.
 const OVERLAP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The state of a pipeline's gate.
+/// A pipeline that gets each frame of a range once, and checks that none is lost.
 pub(crate) struct Decoding {
+    pub(crate) running: Running,
     /// The pad after the gate. It gets each frame of the range once, timed from frame 0.
     pub(crate) output: gst::Pad,
+    /// The number of frames that have reached the gate, including those before the range.
+    decoded: Arc<AtomicU64>,
     variable: bool,
     stored: FrameRange,
     map: Option<Vec<u32>>,
     schedule: Option<FrameSchedule>,
     check: Option<DecoderCheck>,
+}
+
+/// The result of a [`Decoding`].
+#[derive(Debug)]
+pub(crate) struct Decoded {
+    /// For a variable frame rate, the stored frame that each frame shows.
+    pub(crate) frame_map: Option<Vec<u32>>,
+    pub(crate) seams: Vec<SeamFrame>,
 }
 
 /// How the frames of a range are found.
@@ -48,6 +59,17 @@ pub(crate) enum Access {
     Piece,
 }
 
+impl Access {
+    /// The fastest access to a range of the video of `probe`.
+    pub(crate) const fn of(probe: &Probe) -> Self {
+        if probe.video.random_access {
+            Self::Index
+        } else {
+            Self::Sequential
+        }
+    }
+}
+
 impl Decoding {
     /// Builds `pipeline` for `frames` of `source`.
     pub(crate) fn open(
@@ -55,7 +77,7 @@ impl Decoding {
         pipeline: &Pipeline,
         frames: FrameRange,
         access: Access,
-    ) -> Result<(Running, Self), Failure> {
+    ) -> Result<Self, Failure> {
         Self::open_with(source, pipeline, frames, access, None)
     }
 
@@ -66,7 +88,7 @@ impl Decoding {
         frames: FrameRange,
         access: Access,
         shared: Option<FrameReceiver>,
-    ) -> Result<(Running, Self), Failure> {
+    ) -> Result<Self, Failure> {
         let video = &source.probe.video;
         let variable = video.variable_frame_rate;
         let stored = stored_frames(source.probe, frames);
@@ -77,14 +99,18 @@ impl Decoding {
             start: piece.start,
             end: (piece.end + OVERLAP).min(source.probe.source_frames()),
         });
-        let running = match shared {
-            Some(shared) => Running::with_frames(pipeline, shared)?,
-            None => source.open_checked(pipeline, overlapping.or(decoded))?,
+        let (running, check) = match shared {
+            Some(shared) => (shared.open(pipeline)?, None),
+            None => open_source(source, pipeline, overlapping.or(decoded), true)?,
         };
-        if let Some((check, piece)) = running.decoder_check.as_ref().zip(piece) {
+        if let Some((check, piece)) = check.as_ref().zip(piece) {
             check.record_seams(piece.end);
         }
-        let gate = pad(&running, Pipeline::GATE, "src")?;
+        if variable {
+            deinterlace::restore_times(&running);
+        }
+
+        let gate = running.pad(Pipeline::GATE, "src")?;
         frame_range::install(
             &gate,
             Timing {
@@ -103,52 +129,100 @@ impl Decoding {
         );
         let schedule = (access != Access::Stored && (variable || stored != frames))
             .then(|| constant_rate::install(&gate, video.frame_rate, frames));
-        let output = gate.peer();
-        let decoding = Self {
-            output: output.ok_or_else(|| internal("the gate is not linked"))?,
+
+        let decoded = Arc::new(AtomicU64::new(0));
+        let counter = Arc::clone(&decoded);
+        on_buffer(&running.pad(Pipeline::GATE, "sink")?, move |_, _| {
+            counter.fetch_add(1, Ordering::Relaxed);
+        });
+
+        Ok(Self {
+            running,
+            output: gate
+                .peer()
+                .ok_or_else(|| internal("the gate is not linked"))?,
+            decoded,
             variable,
             stored,
             map,
             schedule,
-            check: running.decoder_check.clone(),
-        };
-        Ok((running, decoding))
+            check,
+        })
     }
 
-    /// The seam frames. Call this when the pipeline's sinks have ended.
-    pub(crate) fn seams(&self) -> Vec<SeamFrame> {
-        let Some(check) = &self.check else {
-            return Vec::new();
-        };
-        // The gate can end the encoders' input while the decoder still works on the overlap.
+    /// Plays until all sinks have ended. `tick` is called several times a second with the number of
+    /// decoded frames, and its failure stops the run.
+    pub(crate) fn run(
+        &self,
+        mut tick: impl FnMut(u64) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let mut ticked = Ok(());
+        let played = self.running.run(|| {
+            if ticked.is_ok() {
+                ticked = tick(self.decoded.load(Ordering::Relaxed));
+            }
+            ticked.is_ok()
+        });
+        played.and(ticked)
+    }
+
+    /// Stops the pipeline after [`Self::run`], and checks that no frame was lost.
+    pub(crate) fn finish(self) -> Result<Decoded, Failure> {
+        // The gate can end the sinks while the decoder still works on the overlap.
         let mut timeout = Timeout::after(OVERLAP_TIMEOUT);
-        while check.awaits_seam() && !timeout.has_expired() {
+        while self.check.as_ref().is_some_and(DecoderCheck::awaits_seam) && !timeout.has_expired() {
             std::thread::sleep(Duration::from_millis(2));
         }
-        check.seams()
-    }
+        let seams = self.check.iter().flat_map(DecoderCheck::seams).collect();
+        drop(self.running);
 
-    /// Call this after the pipeline has ended. For a variable frame rate, it returns the stored frame
-    /// that each frame shows.
-    pub(crate) fn finish(self) -> Result<Option<Vec<u32>>, Failure> {
-        self.check.as_ref().map(DecoderCheck::finish).transpose()?;
-        let schedule = self.schedule.as_ref().map(FrameSchedule::map);
-        if self.variable {
-            return Ok(self.map.or(schedule));
-        }
-        if let Some(shown) = &schedule {
+        self.check.iter().try_for_each(DecoderCheck::finish)?;
+        let shown = self.schedule.as_ref().map(FrameSchedule::map);
+        if let Some(shown) = shown.as_ref().filter(|_| !self.variable) {
             check_hold(shown, self.stored)?;
         }
-        Ok(None)
+
+        let frame_map = self.map.or(shown).filter(|_| self.variable);
+        Ok(Decoded { frame_map, seams })
     }
 }
 
-/// Adds the number of buffers that pass `pad` to `count`.
-pub(crate) fn count_buffers(pad: &gst::Pad, count: Arc<AtomicU64>) {
-    pad.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
-        count.fetch_add(1, Ordering::Relaxed);
-        gst::PadProbeReturn::Ok
-    });
+/// Builds `pipeline` with the stored `frames` of `source` as its input, or with all. It can seek, so
+/// the frames of a demuxer are not checked.
+pub(crate) fn open(
+    source: Input<'_>,
+    pipeline: &Pipeline,
+    frames: Option<FrameRange>,
+) -> Result<Running, Failure> {
+    open_source(source, pipeline, frames, false).map(|(running, _)| running)
+}
+
+fn open_source(
+    source: Input<'_>,
+    pipeline: &Pipeline,
+    frames: Option<FrameRange>,
+    checks_demuxer: bool,
+) -> Result<(Running, Option<DecoderCheck>), Failure> {
+    let (running, supplier) = source.open_video(pipeline, frames)?;
+
+    // Probes run in the order in which they are added.
+    let check = match supplier {
+        Supplier::Samples(list) => {
+            let check = DecoderCheck::install(&running, list)?;
+            uncoded_frames::repeat_mpeg4(&running, source.probe)?;
+            uncoded_frames::repeat_qtrle(&running, source.probe)?;
+            Some(check)
+        }
+        Supplier::Demuxer => {
+            uncoded_frames::repeat_qtrle(&running, source.probe)?;
+            let install = || {
+                DecoderCheck::install(&running, demuxed_video::frame_list(&running, source.probe)?)
+            };
+            checks_demuxer.then(install).transpose()?
+        }
+        Supplier::Frames => None,
+    };
+    Ok((running, check))
 }
 
 /// Whether frames of the source can depend on others.
@@ -216,7 +290,7 @@ fn source_frames(
         return Ok((Some(frames), FrameNumbering::Time, Some(map)));
     }
     let stored = stored_frames(probe, frames);
-    if pipeline::is_progressive(video) {
+    if is_progressive(video) {
         return Ok((Some(stored), FrameNumbering::Time, None));
     }
     // Count the frames, because the deinterlacer changes the first and last timestamp.

@@ -6,9 +6,9 @@ use std::sync::mpsc::{self, Receiver, SyncSender};
 use gst::prelude::*;
 use protocol::failure::Failure;
 
-use crate::base::pipeline::{Pipeline, Running, internal};
-use crate::jobs::ladder::pad;
+use crate::base::pipeline::{Element, Pipeline, Running, marker};
 
+const TAP: &str = "shared";
 /// Each frame takes memory, and both pipelines have queues of their own.
 const QUEUED_MAX: usize = 2;
 
@@ -27,18 +27,28 @@ pub(crate) struct FrameSender(Arc<SyncSender<Item>>);
 #[derive(Debug)]
 pub(crate) struct FrameReceiver(Receiver<Item>);
 
+/// The element whose frames a [`FrameSender`] sends.
+pub(crate) fn tap() -> Element {
+    marker(TAP)
+}
+
+/// The first element of the pipeline that gets the frames of a [`FrameReceiver`].
+pub(crate) fn entry() -> Element {
+    marker(Pipeline::ENTRY)
+}
+
 pub(crate) fn channel() -> (FrameSender, FrameReceiver) {
     let (sender, receiver) = mpsc::sync_channel(QUEUED_MAX);
     (FrameSender(Arc::new(sender)), FrameReceiver(receiver))
 }
 
 impl FrameSender {
-    /// Sends the frames that leave [`Pipeline::SHARED`] in `running`, with their caps and segments.
+    /// Sends the frames that leave the [`tap`] of `running`, with their caps and segments.
     pub(crate) fn attach(&self, running: &Running) -> Result<(), Failure> {
         let sender = Arc::downgrade(&self.0);
         let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
 
-        pad(running, Pipeline::SHARED, "src")?.add_probe(types, move |_, info| {
+        running.pad(TAP, "src")?.add_probe(types, move |_, info| {
             if let Some((sender, item)) = sender.upgrade().zip(item_of(info)) {
                 // The other pipeline has ended if this fails.
                 drop(sender.send(item));
@@ -69,23 +79,22 @@ fn item_of(info: &gst::PadProbeInfo<'_>) -> Option<Item> {
 }
 
 impl FrameReceiver {
-    /// Feeds [`Pipeline::ENTRY`] of `running` from a separate thread.
-    pub(crate) fn start(self, running: &Running) -> Result<(), Failure> {
+    /// Builds `description`, whose [`entry`] gets the frames once it plays.
+    pub(super) fn open(self, description: &Pipeline) -> Result<Running, Failure> {
+        let running = Running::build(description)?;
         let entry = running.element(Pipeline::ENTRY)?;
-        let sink = pad(running, Pipeline::ENTRY, "sink")?;
+        let sink = running.pad(Pipeline::ENTRY, "sink")?;
 
-        // The pipeline has no source element that would report an error.
-        let feed = move || match self.push_all(&sink) {
-            Ok(()) | Err(gst::FlowError::Eos | gst::FlowError::Flushing) => {}
-            Err(error) => {
+        running.feed(Vec::new(), move || {
+            // The pipeline has no source element that would report an error.
+            if let Err(error) = self.push_all(&sink)
+                && !matches!(error, gst::FlowError::Eos | gst::FlowError::Flushing)
+            {
                 gst::element_error!(entry, gst::CoreError::Failed, ["shared frames: {error}"]);
             }
-        };
-        let thread = std::thread::Builder::new().name("feed".to_owned());
-        let spawned = thread.spawn(feed);
-        spawned
-            .map(drop)
-            .map_err(|error| internal(&error.to_string()))
+            Ok(())
+        })?;
+        Ok(running)
     }
 
     fn push_all(self, sink: &gst::Pad) -> Result<(), gst::FlowError> {

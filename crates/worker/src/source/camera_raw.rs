@@ -7,7 +7,7 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{self, Pipeline, Running};
 
 /// File extensions of the raw formats.
 const FORMATS: [&str; 4] = ["braw", "crm", "nev", "r3d"];
@@ -35,12 +35,8 @@ pub(crate) fn element_name(format: &str) -> String {
 
 /// The element for one track of a file.
 pub(crate) fn element(format: &str, path: &str, track: u32) -> Result<gst::Element, Failure> {
-    crate::base::installed::require(&element_name(format))?;
-    gst::ElementFactory::make(&element_name(format))
-        .property("location", path)
-        .property("track", track)
-        .build()
-        .map_err(|error| internal(&error.to_string()))
+    let source = pipeline::element(&element_name(format));
+    source.set("location", path).set("track", track).make()
 }
 
 /// Runs `description` on the given `frames` of a video, or on all frames.
@@ -57,7 +53,7 @@ pub(crate) fn open_video(
     let source = element(&probe.container, path, VIDEO_TRACK)?;
     source.set_property("first-frame", frames.start);
     source.set_property("frame-count", frames.len());
-    Running::with_source(description, &source, Pipeline::ENTRY)
+    Running::with_source(description, &source)
 }
 
 /// Runs `description` on the audio tracks at these positions, each with its own entry element.

@@ -2,22 +2,28 @@
 //!
 //! There is no auto-plugging, so a malicious file cannot choose the code that reads it.
 
-use std::fmt::Write as _;
+use protocol::media::probe::VideoTrack;
 
-use crate::source::formats::is_packetised;
+use super::formats::is_packetised;
+use crate::base::pipeline::{Element, caps, element, raw_video, retag};
+
+pub(crate) const OPENJPEG: &str = "openjpegdec";
 
 /// A video codec, and the elements for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VideoCodec {
     /// The codec's name, as stored in `VideoTrack::codec`.
     pub name: &'static str,
-    /// An element, with its properties, that either splits the stream into frames and parses their
-    /// headers, or sets the caps that the decoder expects. Empty if none is needed.
+    /// The element that splits the stream into frames and parses their headers. Empty if there is none.
     pub parser: &'static str,
     /// The decoder element. Empty for raw video.
     pub decoder: &'static str,
     /// Whether the decoder can use several threads.
-    has_threads: bool,
+    pub(crate) has_threads: bool,
+    /// Whether the decoder reports each frame's own pixel aspect ratio.
+    pub(crate) has_stream_aspect: bool,
+    /// Whether the two field images of a Motion JPEG frame are decoded one by one.
+    pub(crate) has_field_images: bool,
 }
 
 const fn codec(
@@ -31,14 +37,9 @@ const fn codec(
         parser,
         decoder,
         has_threads,
+        has_stream_aspect: false,
+        has_field_images: false,
     }
-}
-
-/// Sets caps that demuxers do not set, and keeps the other fields.
-macro_rules! renamed {
-    ($caps:literal) => {
-        concat!("capssetter join=false caps=", $caps)
-    };
 }
 
 /// The supported codecs. When you add one, also add a test video for it to the media tests.
@@ -52,20 +53,12 @@ pub(crate) const CODECS: &[VideoCodec] = &[
     codec("mpeg2", "mpegvideoparse", "avdec_mpeg2video", true),
     codec("mpeg4", "mpeg4videoparse", "avdec_mpeg4", true),
     codec("prores", "", "avdec_prores", true),
-    // Set the caps explicitly, because the QuickTime demuxer outputs DNxHD data without recognising
-    // the codec.
-    codec("dnxhd", renamed!("video/x-dnxhd"), "avdec_dnxhd", true),
+    codec("dnxhd", "", "avdec_dnxhd", true),
     codec("cineform", "", "avdec_cfhd", true),
     codec("mjpeg", "jpegparse", "avdec_mjpeg", false),
     codec("jpeg2000", "jpeg2000parse", "avdec_jpeg2000", true),
     codec("png", "pngparse", "pngdec", false),
-    // mxfdemux marks DV frames as a system stream, which the decoder refuses.
-    codec(
-        "dv",
-        renamed!("video/x-dv,systemstream=false"),
-        "avdec_dvvideo",
-        true,
-    ),
+    codec("dv", "", "avdec_dvvideo", true),
     codec("ffv1", "", "avdec_ffv1", true),
     codec("huffyuv", "", "avdec_huffyuv", true),
     codec("lagarith", "", "avdec_lagarith", true),
@@ -97,14 +90,7 @@ pub(crate) const CODECS: &[VideoCodec] = &[
     codec("flashsv", "", "avdec_flashsv", false),
     codec("zmbv", "", "avdec_zmbv", false),
     codec("vp6f", "", "avdec_vp6f", false),
-    // Force square pixels, because avidemux reports a negative pixel aspect ratio for frames that
-    // are stored top-down.
-    codec(
-        "raw",
-        renamed!("video/x-raw,pixel-aspect-ratio=1/1"),
-        "",
-        false,
-    ),
+    codec("raw", "", "", false),
 ];
 
 impl VideoCodec {
@@ -133,25 +119,49 @@ impl VideoCodec {
             "png" => "avdec_png",
             _ => self.decoder,
         };
-        (is_delimited && self.parser.ends_with("parse") && self.name != "theora").then_some(Self {
+        (is_delimited && !self.parser.is_empty() && self.name != "theora").then_some(Self {
             parser: "",
             decoder,
             ..self
         })
     }
 
-    /// Makes the DV decoder report each frame's own pixel aspect ratio. It prefers the demuxer's,
-    /// which never changes, unless that is 1.
-    pub(crate) fn with_stream_aspect(self) -> Self {
-        let parser = match self.name {
-            "dv" => renamed!("video/x-dv,systemstream=false,pixel-aspect-ratio=1/1"),
-            _ => self.parser,
+    /// Changes the elements of JPEG 2000 to those for RGB and XYZ with more than 8 bits.
+    pub(crate) const fn with_openjpeg(self) -> Self {
+        Self {
+            parser: "",
+            decoder: OPENJPEG,
+            ..self
+        }
+    }
+
+    /// Changes the elements of Motion JPEG to those for interlaced video.
+    pub(crate) fn with_field_images(mut self) -> Self {
+        if self.name == "mjpeg" {
+            (self.parser, self.has_field_images) = ("", true);
+        }
+        self
+    }
+
+    /// The element before the decoder: the parser, or one that corrects the demuxer's caps.
+    pub(crate) fn input_element(self) -> Option<Element> {
+        let dv = || caps("video/x-dv").with("systemstream", false);
+        let corrected = match self.name {
+            // qtdemux outputs DNxHD without recognising the codec.
+            "dnxhd" => caps("video/x-dnxhd"),
+            // The decoder prefers the demuxer's aspect ratio, which never changes, unless that is 1.
+            "dv" if self.has_stream_aspect => dv().with("pixel-aspect-ratio", (1, 1)),
+            // mxfdemux marks DV frames as a system stream, which the decoder refuses.
+            "dv" => dv(),
+            // avidemux reports a negative pixel aspect ratio for frames that are stored top-down.
+            "raw" => raw_video().with("pixel-aspect-ratio", (1, 1)),
+            _ => return (!self.parser.is_empty()).then(|| element(self.parser)),
         };
-        Self { parser, ..self }
+        Some(retag(corrected).set("join", false))
     }
 
     /// The bin that decodes the video together with the separate alpha stream of WebM.
-    fn alpha_stream_bin(self) -> Option<&'static str> {
+    pub(crate) fn alpha_stream_bin(self) -> Option<&'static str> {
         match self.name {
             "vp8" => Some("vp8alphadecodebin"),
             "vp9" => Some("vp9alphadecodebin"),
@@ -164,37 +174,15 @@ impl VideoCodec {
         let bin = self.alpha_stream_bin();
         bin.and_then(gst::ElementFactory::find).is_some()
     }
+}
 
-    /// Like [`Self::elements`], for a video with an alpha channel.
-    pub(crate) fn elements_with_alpha(&self, threads: u16) -> String {
-        match (self.alpha_stream_bin(), self.parser) {
-            (None, _) => self.elements(threads),
-            (Some(bin), "") => bin.to_owned(),
-            (Some(bin), parser) => format!("{parser} ! {bin}"),
-        }
-    }
+pub(crate) fn is_progressive(video: &VideoTrack) -> bool {
+    video.field_order == "progressive"
+}
 
-    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads.
-    pub fn elements(&self, threads: u16) -> String {
-        let mut text = String::new();
-        if !self.parser.is_empty() {
-            let _ = write!(text, "{} ! ", self.parser);
-        }
-        if self.decoder.is_empty() {
-            return format!("{text}identity silent=true");
-        }
-        text.push_str(self.decoder);
-        if self.has_threads {
-            let threads = threads.max(1);
-            let _ = write!(text, " max-threads={threads}");
-        }
-        if self.decoder.starts_with("avdec_") {
-            // Damaged frames are kept: players show them too, and the number of frames must match
-            // the file.
-            text.push_str(" output-corrupt=true");
-        }
-        text
-    }
+/// Whether the decoder can output two images for each frame of `video`, one for each field.
+pub(crate) fn can_have_field_images(video: &VideoTrack) -> bool {
+    !is_progressive(video) && matches!(video.codec.as_str(), "jpeg2000" | "mjpeg")
 }
 
 /// Whether each frame of the codec called `name` says if it is interlaced, and in which order.
@@ -281,7 +269,7 @@ fn name_of(caps: &gst::StructureRef) -> Option<&'static str> {
             (_, "WMV3" | "") => "wmv3",
             _ => return None,
         },
-        _ if crate::decode::pixel_format::is_uncompressed(caps) => "raw",
+        _ if super::relabel::is_uncompressed(caps) => "raw",
         _ => return None,
     };
     Some(name)
@@ -306,15 +294,5 @@ mod tests {
         check("video/x-avi-unknown,fourcc=844713045", None);
         assert_eq!(VideoCodec::named("h265"), VideoCodec::named("hevc"));
         assert_eq!(VideoCodec::named("unknown"), None);
-    }
-
-    #[test]
-    fn every_decoder_is_installed_and_accepts_its_properties() {
-        gst::init().expect("GStreamer is installed");
-        for codec in CODECS {
-            let text = format!("{} ! fakesink", codec.elements(2));
-            let parsed = gst::parse::launch(&text);
-            assert!(parsed.is_ok(), "{}: {:?}", codec.name, parsed.err());
-        }
     }
 }

@@ -13,11 +13,10 @@ use protocol::media::probe::Probe;
 use protocol::media::programme::Programme;
 
 use super::avi_clock::AviClock;
+use super::codec::can_have_field_images;
+use super::frame_list::{Expected, FrameList, Start};
 use super::numbering::{Method, Numbering};
-use crate::base::pipeline::{Pipeline, Running, internal};
-use crate::decode::conform::can_have_field_images;
-use crate::decode::decoder_check::DecoderCheck;
-use crate::decode::frame_order::{Expected, Start};
+use crate::base::pipeline::{Pipeline, Running, codec_data, filter_buffers, on_buffer};
 use crate::source::formats::is_packetised;
 
 /// Names the metadata that marks a frame which is decoded but not shown.
@@ -25,8 +24,7 @@ const HIDDEN: &str = "timestamp/x-reelmesh-hidden";
 
 /// Prepares `running`, whose entry gets the video track of the file with `probe` from a demuxer.
 pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
-    let entry = running.element(Pipeline::ENTRY)?.static_pad("src");
-    let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
+    let entry = running.pad(Pipeline::ENTRY, "src")?;
     // Probes from before format level 3 have the parser's own timestamps.
     if probe.found.programme != Programme::Unknown {
         complete_start_codes(&entry, &probe.container, &probe.video.codec);
@@ -40,8 +38,7 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
     let parsed = parser_output(&entry).filter(|_| !is_framed(probe));
     let coded = parsed.as_ref().unwrap_or(&entry);
     // A pipeline that copies the stream has no decoder.
-    let decoded = running.element(Pipeline::DECODED).ok();
-    let decoded = decoded.and_then(|element| element.static_pad("src"));
+    let decoded = running.pad(Pipeline::DECODED, "src").ok();
     skip_lead_in(coded, decoded.as_ref(), probe);
     if let Some(decoded) = decoded.filter(|_| has_dropped_frames) {
         time_by_chunks(&entry, coded, &decoded, probe);
@@ -49,8 +46,8 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Installs the check of the decoded frames in `running`, which [`install`] has prepared.
-pub(super) fn check_frames(running: &Running, probe: &Probe) -> Result<DecoderCheck, Failure> {
+/// The frames that the decoder of `running` must output, after [`install`].
+pub(crate) fn frame_list(running: &Running, probe: &Probe) -> Result<FrameList, Failure> {
     let (path, is_variable) = (probe.render_path(), probe.video.variable_frame_rate);
     let (method, end) = if is_variable {
         let count = probe.found.source_frames.unwrap_or(0);
@@ -69,10 +66,12 @@ pub(super) fn check_frames(running: &Running, probe: &Probe) -> Result<DecoderCh
         is_damaged: true,
         is_to_end: true,
     };
-    let numbering = Numbering::new(method, probe.video.frame_rate);
-    let has_lead_in = probe.found.lead_in.skips_frames();
-    let coded = coded_pad(running, path, is_framed(probe))?;
-    DecoderCheck::install(running, &coded, numbering, expected, has_lead_in)
+    Ok(FrameList {
+        coded: coded_pad(running, path, is_framed(probe))?,
+        numbering: Numbering::new(method, probe.video.frame_rate),
+        expected,
+        has_lead_in: probe.found.lead_in.skips_frames(),
+    })
 }
 
 /// Whether each buffer of the demuxer is a frame. A parser would split two field images.
@@ -87,8 +86,7 @@ pub(super) fn coded_pad(
     path: RenderPath,
     is_framed: bool,
 ) -> Result<gst::Pad, Failure> {
-    let entry = running.element(Pipeline::ENTRY)?.static_pad("src");
-    let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
+    let entry = running.pad(Pipeline::ENTRY, "src")?;
 
     let parsed = parser_output(&entry).filter(|_| !is_framed || path == RenderPath::Recovery);
     Ok(parsed.unwrap_or(entry))
@@ -110,16 +108,13 @@ pub(crate) fn complete_start_codes(pad: &gst::Pad, container: &str, codec: &str)
     let Some(parser) = pad.peer().filter(|_| is_affected) else {
         return;
     };
-    parser.add_probe(gst::PadProbeType::BUFFER, |_, info| {
+    on_buffer(&parser, |_, buffer| {
         let mut start = [0; 3];
-        if let Some(buffer) = info.buffer_mut()
-            && buffer.copy_to_slice(0, &mut start).is_ok()
-            && start == [0, 0, 1]
-        {
-            let zero = gst::Memory::from_slice([0]);
-            buffer.make_mut().prepend_memory(zero);
+        if buffer.copy_to_slice(0, &mut start).is_ok() && start == [0, 0, 1] {
+            buffer
+                .make_mut()
+                .prepend_memory(gst::Memory::from_slice([0]));
         }
-        gst::PadProbeReturn::Ok
     });
 }
 
@@ -134,33 +129,28 @@ fn is_hidden(buffer: &gst::BufferRef) -> bool {
     metas.any(|meta| meta.reference().iter().any(|it| it.name() == HIDDEN))
 }
 
-/// Discards the undecodable frames. The probes return `Handled`, because with `Drop` GStreamer 1.22
-/// releases a buffer twice.
+/// Discards the undecodable frames.
 fn skip_lead_in(coded: &gst::Pad, decoded: Option<&gst::Pad>, probe: &Probe) {
     let (lead_in, keeps_leading) = (probe.found.lead_in.clone(), keeps_leading_frames(probe));
     let seen = AtomicU32::new(0);
-    coded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+    filter_buffers(coded, move |_, buffer| {
         let position = seen.fetch_add(1, Ordering::Relaxed);
         let is_leading = lead_in.leading.contains(&position);
         // An error in the last frame would make avdec discard the frames that it still holds.
         let is_cut_off = lead_in.cut_off == Some(position);
         if position < lead_in.before_keyframe || is_cut_off || is_leading && !keeps_leading {
-            return gst::PadProbeReturn::Handled;
+            return false;
         }
-        if is_leading && let Some(buffer) = info.buffer_mut() {
+        if is_leading {
             // Decoders copy this metadata to the frame that they decode from the buffer.
             let mark = gst::Caps::new_empty_simple(HIDDEN);
             gst::ReferenceTimestampMeta::add(buffer.make_mut(), &mark, gst::ClockTime::ZERO, None);
         }
-        gst::PadProbeReturn::Ok
+        true
     });
-    let Some(decoded) = decoded.filter(|_| keeps_leading) else {
-        return;
-    };
-    decoded.add_probe(gst::PadProbeType::BUFFER, |_, info| match info.buffer() {
-        Some(buffer) if is_hidden(buffer) => gst::PadProbeReturn::Handled,
-        _ => gst::PadProbeReturn::Ok,
-    });
+    if let Some(decoded) = decoded.filter(|_| keeps_leading) {
+        filter_buffers(decoded, |_, buffer| !is_hidden(buffer));
+    }
 }
 
 /// Gives the decoded frames of an AVI file the times of their chunks.
@@ -190,14 +180,15 @@ fn time_by_chunks(entry: &gst::Pad, coded: &gst::Pad, decoded: &gst::Pad, probe:
         }
         gst::PadProbeReturn::Ok
     });
-    decoded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+    filter_buffers(decoded, move |_, buffer| {
         // libav repeats the last frame if the stream ends with a VOP that is not coded.
-        let Some((time, buffer)) = times.lock().pop_front().zip(info.buffer_mut()) else {
-            return gst::PadProbeReturn::Handled;
+        let Some(time) = times.lock().pop_front() else {
+            return false;
         };
-        let buffer = buffer.make_mut();
-        buffer.set_pts(gst::ClockTime::from_nseconds(time));
-        gst::PadProbeReturn::Ok
+        buffer
+            .make_mut()
+            .set_pts(gst::ClockTime::from_nseconds(time));
+        true
     });
 }
 
@@ -207,13 +198,8 @@ pub(crate) fn mpeg4_counter(codec: &str, caps: &gst::CapsRef) -> Counter {
         return Counter::Buffers;
     }
     let mut counter = Counter::new(codec);
-    let headers = caps
-        .structure(0)
-        .map(|it| it.get::<gst::Buffer>("codec_data"));
-    if let Some(Ok(headers)) = headers
-        && let Ok(bytes) = headers.map_readable()
-    {
-        counter.shown(&bytes);
+    if let Some(headers) = codec_data(caps) {
+        counter.shown(&headers);
     }
     counter
 }

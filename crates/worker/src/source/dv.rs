@@ -3,18 +3,20 @@
 //! dvdemux takes the DIF channels of DV at 50 and 100 Mbit/s for whole frames, and mixes the two
 //! pairs of 12-bit audio. avidemux exposes no audio for a type 1 file.
 
-use std::fmt::Write as _;
-
 use container::dv::Dv;
 use container::dv::audio::AudioFrame;
-use gst::prelude::*;
 use protocol::failure::Failure;
 
-use super::original::{Original, set_location};
+use super::demux::Selection;
+use super::original::Original;
 use super::sample_reader::unreadable;
+use super::span::source::file;
 use super::{Input, wait_until_complete};
 use crate::base::parser_log::{OrFallBack as _, VIDEO_FROM_START};
-use crate::base::pipeline::{Pipeline, Running, Selection, internal};
+use crate::base::pipeline::{
+    Pipeline, Running, audio_info, branch, caps, chain, element, filter_buffers, internal, link_to,
+    on_buffer, retag,
+};
 
 /// The tracks of `input`; `None` if it is no such file.
 pub(super) fn tracks(input: Input<'_>) -> Result<Option<Dv>, Failure> {
@@ -37,28 +39,19 @@ pub(super) fn open_audio(
     positions: &[u16],
 ) -> Result<Running, Failure> {
     wait_until_complete(path.as_ref())?;
-    let (source, cycle_bytes) = (Pipeline::SOURCE, dv.cycle_bytes);
-    let demuxers = demuxers(positions.len());
-    let text = format!(
-        "filesrc name={source} blocksize={cycle_bytes} ! {demuxers}{}",
-        description.text
-    );
-    let running = Running::build(&Pipeline { text })?;
-    set_location(&running.element(source)?, path)?;
+    let source = file(path.as_ref()).set("blocksize", dv.cycle_bytes);
+    let running = Running::build(&chain![source, demuxers(description, positions.len())])?;
+
     for (index, position) in positions.iter().enumerate() {
-        let pad = running.element(&format!("dv{index}"))?.static_pad("sink");
-        let found = pad.zip(dv.audio.get(usize::from(*position)));
-        let (pad, offset) = found.ok_or_else(|| internal("a DV file has no such audio track"))?;
+        let offset = dv.audio.get(usize::from(*position));
+        let offset = offset.ok_or_else(|| internal("a DV file has no such audio track"))?;
         let channel = *offset as usize..(offset + dv.channel_bytes) as usize;
-        pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-            if let Some(cycle) = info.buffer_mut()
-                && cycle.size() >= channel.end
-                && let Ok(part) = cycle.copy_region(gst::BufferCopyFlags::MEMORY, channel.clone())
-            {
-                *cycle = part;
-                return gst::PadProbeReturn::Ok;
-            }
-            gst::PadProbeReturn::Handled
+        filter_buffers(&running.pad(&demuxer(index), "sink")?, move |_, cycle| {
+            cycle.size() >= channel.end
+                && cycle
+                    .copy_region(gst::BufferCopyFlags::MEMORY, channel.clone())
+                    .map(|part| *cycle = part)
+                    .is_ok()
         });
     }
     Ok(running)
@@ -71,37 +64,37 @@ pub(super) fn open_pairs(
     description: &Pipeline,
     positions: &[u16],
 ) -> Result<Running, Failure> {
-    let text = format!(
-        "capssetter name={} join=false replace=true caps=video/x-dv,systemstream=true ! {}{}",
-        Pipeline::ENTRY,
-        demuxers(positions.len()),
-        description.text
-    );
+    let entry = retag(caps("video/x-dv").with("systemstream", true))
+        .named(Pipeline::ENTRY)
+        .set("join", false)
+        .set("replace", true);
+    let description = chain![entry, demuxers(description, positions.len())];
     let codec = input.probe.video.codec.clone();
-    let running = input.demux(&Pipeline { text }, Selection::Video { codec }, Vec::new())?;
+    let running = input.demux(&description, Selection::Video { codec }, Vec::new())?;
 
     for (index, position) in positions.iter().enumerate() {
-        let sink_pad = |name: &str| {
-            let pad = running.element(name)?.static_pad("sink");
-            pad.ok_or_else(|| internal("an element has no sink pad"))
-        };
-        select_pair(&sink_pad(&format!("dv{index}"))?, *position > 0);
-        correct_durations(&sink_pad(&Pipeline::entry(index))?);
+        select_pair(&running.pad(&demuxer(index), "sink")?, *position > 0);
+        correct_durations(&running.pad(&Pipeline::entry(index), "sink")?);
     }
     Ok(running)
 }
 
-/// A tee, and a dvdemux for each of `count` audio entries.
-fn demuxers(count: usize) -> String {
-    let mut text = "tee name=dif ".to_owned();
+/// A tee, and a dvdemux for each of the `count` audio entries of `description`.
+fn demuxers(description: &Pipeline, count: usize) -> Pipeline {
+    let mut pipeline = chain![element("tee").named("dif"), description];
     for index in 0..count {
-        let entry = Pipeline::entry(index);
-        let _ = write!(
-            text,
-            "dif. ! dvdemux name=dv{index} dv{index}.audio ! {entry}. "
-        );
+        pipeline.push(chain![
+            branch("dif"),
+            element("dvdemux").named(demuxer(index)),
+            caps("audio/x-raw"),
+            link_to(Pipeline::entry(index)),
+        ]);
     }
-    text
+    pipeline
+}
+
+fn demuxer(index: usize) -> String {
+    format!("dv{index}")
 }
 
 /// Leaves one pair in the frames that arrive at `pad`. Frames without audio are discarded, because
@@ -116,28 +109,19 @@ fn select_pair(pad: &gst::Pad, is_second: bool) {
             .set_pts(buffer.pts().or_else(|| buffer.dts()));
         Some(frame)
     };
-    pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if let Some(buffer) = info.buffer_mut()
-            && let Some(frame) = selected(buffer)
-        {
-            *buffer = frame;
-            return gst::PadProbeReturn::Ok;
-        }
-        gst::PadProbeReturn::Handled
+    filter_buffers(pad, move |_, buffer| {
+        selected(buffer).map(|frame| *buffer = frame).is_some()
     });
 }
 
 /// Gives the buffers at `entry` the duration of their samples. dvdemux derives it from its count of
 /// frames, which is wrong after a gap.
 fn correct_durations(entry: &gst::Pad) {
-    entry.add_probe(gst::PadProbeType::BUFFER, |pad, info| {
-        let caps = pad.current_caps();
-        let format = caps.and_then(|caps| gst_audio::AudioInfo::from_caps(&caps).ok());
-        if let Some((buffer, format)) = info.buffer_mut().zip(format) {
+    on_buffer(entry, |pad, buffer| {
+        if let Some(format) = audio_info(pad) {
             let bytes = gst::format::Bytes::from_usize(buffer.size());
             let duration = format.convert::<Option<gst::ClockTime>>(bytes).flatten();
             buffer.make_mut().set_duration(duration);
         }
-        gst::PadProbeReturn::Ok
     });
 }

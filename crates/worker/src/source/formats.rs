@@ -1,5 +1,9 @@
 //! Supported containers, and the names of codecs.
 
+use super::Error;
+
+/// The field that marks the caps of the audio tracks in DV frames.
+pub(crate) const DV_AUDIO_FIELD: &str = "in-dv-frames";
 /// The caps of AES3 audio in a transport stream (SMPTE ST 302).
 const S302M: &str = "audio/x-smpte-302m";
 
@@ -11,36 +15,58 @@ pub struct Container {
     pub demuxer: &'static str,
 }
 
+/// The demuxer of each container, which goes by any of these names.
+const DEMUXERS: [(&str, &[&str]); 12] = [
+    ("qtdemux", &["mp4", "mov", "m4v", "3gp"]),
+    ("matroskademux", &["mkv", "matroska", "webm"]),
+    ("tsdemux", &["ts", "m2ts", "mts"]),
+    ("mpegpsdemux", &["ps", "mpg"]),
+    ("avidemux", &["avi"]),
+    ("mxfdemux", &["mxf"]),
+    ("flvdemux", &["flv"]),
+    ("oggdemux", &["ogg"]),
+    ("asfdemux", &["asf", "wmv"]),
+    ("dvdemux", &["dv"]),
+    // The worker itself reads linear PCM WAV files and all AIFF files.
+    ("wavparse", &["wav", "aiff"]),
+    // parsebin detects the format that follows the tags.
+    ("parsebin", &["aac", "flac", "mp3"]),
+];
+
 impl Container {
+    pub(crate) fn named(name: &str) -> Result<Self, Error> {
+        let found = DEMUXERS.into_iter().find_map(|(demuxer, names)| {
+            let name = names.iter().copied().find(|known| *known == name)?;
+            Some(Self { name, demuxer })
+        });
+        found.ok_or_else(|| Error::Container(name.to_owned()))
+    }
+
     /// Identifies the container from the result of GStreamer's typefind; `None` if it is not
     /// supported.
     pub(crate) fn of(caps: &gst::Caps) -> Option<Self> {
         let structure = caps.structure(0)?;
-        let of = |name, demuxer| Some(Self { name, demuxer });
-        match structure.name().as_str() {
+        let name = match structure.name().as_str() {
             // Report MP4 for now. The file's brand later decides between MP4 and MOV.
-            "video/quicktime" | "audio/x-m4a" | "application/x-3gp" => of("mp4", "qtdemux"),
-            "video/x-matroska" | "video/x-matroska-3d" | "audio/x-matroska" => {
-                of("mkv", "matroskademux")
-            }
-            "video/webm" | "audio/webm" => of("webm", "matroskademux"),
-            "video/mpegts" => of("ts", "tsdemux"),
-            "video/mpeg" if structure.get::<bool>("systemstream") == Ok(true) => {
-                of("ps", "mpegpsdemux")
-            }
-            "video/x-msvideo" => of("avi", "avidemux"),
-            "application/mxf" => of("mxf", "mxfdemux"),
-            "video/x-flv" => of("flv", "flvdemux"),
-            "application/ogg" | "video/ogg" | "audio/ogg" => of("ogg", "oggdemux"),
-            "video/x-ms-asf" => of("asf", "asfdemux"),
-            "video/x-dv" => of("dv", "dvdemux"),
-            "audio/x-flac" => of("flac", "parsebin"),
-            "audio/mpeg" if structure.get::<i32>("mpegversion") == Ok(1) => of("mp3", "parsebin"),
-            "audio/mpeg" => of("aac", "parsebin"),
+            "video/quicktime" | "audio/x-m4a" | "application/x-3gp" => "mp4",
+            "video/x-matroska" | "video/x-matroska-3d" | "audio/x-matroska" => "mkv",
+            "video/webm" | "audio/webm" => "webm",
+            "video/mpegts" => "ts",
+            "video/mpeg" if structure.get::<bool>("systemstream") == Ok(true) => "ps",
+            "video/x-msvideo" => "avi",
+            "application/mxf" => "mxf",
+            "video/x-flv" => "flv",
+            "application/ogg" | "video/ogg" | "audio/ogg" => "ogg",
+            "video/x-ms-asf" => "asf",
+            "video/x-dv" => "dv",
+            "audio/x-flac" => "flac",
+            "audio/mpeg" if structure.get::<i32>("mpegversion") == Ok(1) => "mp3",
+            "audio/mpeg" => "aac",
             // The real format is only known once the ID3 tags have been skipped.
-            "application/x-id3" => of("mp3", "parsebin"),
-            _ => None,
-        }
+            "application/x-id3" => "mp3",
+            _ => return None,
+        };
+        Self::named(name).ok()
     }
 
     /// Whether the demuxer outputs one frame at a time, with its own timestamp.
@@ -124,7 +150,7 @@ pub(crate) fn audio_name(caps: &gst::CapsRef) -> String {
             (_, 2) => "mp2",
             _ => "mp3",
         },
-        "audio/x-raw" if structure.has_field(crate::jobs::probe::dv_audio::CAPS_FIELD) => {
+        "audio/x-raw" if structure.has_field(DV_AUDIO_FIELD) => {
             protocol::media::probe::AudioTrack::DV_PCM
         }
         "audio/x-raw" => "pcm",

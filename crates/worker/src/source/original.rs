@@ -15,14 +15,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use container::join::recipe::Source;
-use gst::prelude::*;
 use parking_lot::{Condvar, Mutex};
 use protocol::blob::Pages;
-use protocol::failure::Failure;
 use protocol::upload::CHUNK_SIZE;
 use protocol::worker::{self, Arrival, Event};
 
-use crate::source::span::source::SpanSource;
 use crate::source::span::{self, Recording};
 
 /// The input of this process, if parts of it are missing.
@@ -413,16 +410,6 @@ impl Seek for Original {
         self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
         Ok(self.position)
     }
-}
-
-/// Makes `source`, an element from [`span::source::element_for`], read the original at `path`.
-pub(crate) fn set_location(source: &gst::Element, path: impl AsRef<Path>) -> Result<(), Failure> {
-    let path = path.as_ref();
-    if let Some(source) = source.downcast_ref::<SpanSource>() {
-        return source.open(path);
-    }
-    source.set_property("location", path);
-    Ok(())
 }
 
 #[cfg(test)]

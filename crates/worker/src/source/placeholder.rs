@@ -4,7 +4,7 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::VideoTrack;
 
-use crate::base::pipeline::{Pipeline, Running};
+use crate::base::pipeline::{Pipeline, Running, chain, element, raw_video};
 
 /// Dark but not black, because verification treats black frames as missing.
 const COLOUR: u32 = 0xff24_282d;
@@ -20,17 +20,21 @@ pub(crate) fn open(
         start: 0,
         end: video.frames,
     });
-    let (size, rate) = (video.display, video.frame_rate);
-    let text = format!(
-        "videotestsrc name={} pattern=solid-color foreground-color={COLOUR} num-buffers={} timestamp-offset={} ! video/x-raw,format=I420,width={},height={},framerate={}/{},pixel-aspect-ratio=1/1,colorimetry=bt709 ! {}",
-        Pipeline::SOURCE,
-        frames.len().max(1),
-        rate.frame_to_ns(frames.start),
-        size.width,
-        size.height,
-        rate.num(),
-        rate.den(),
-        description.text,
-    );
-    Running::build(&Pipeline { text })
+    let source = element("videotestsrc")
+        .named(Pipeline::SOURCE)
+        .set("pattern", "solid-color")
+        .set("foreground-color", COLOUR)
+        .set("num-buffers", frames.len().max(1))
+        .set(
+            "timestamp-offset",
+            video.frame_rate.frame_to_ns(frames.start),
+        );
+    let format = raw_video()
+        .with("format", "I420")
+        .size(video.display)
+        .with("framerate", video.frame_rate)
+        .with("pixel-aspect-ratio", (1, 1))
+        .with("colorimetry", "bt709");
+
+    Running::build(&chain![source, format, description])
 }

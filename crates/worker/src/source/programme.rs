@@ -15,7 +15,7 @@ use super::original::Original;
 use super::sample_reader::unreadable;
 use super::{preamble, wait_until_complete};
 use crate::base::parser_log;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running};
 
 /// How much of a file is read to find its programme tables.
 #[derive(Debug, Clone, Copy)]
@@ -27,32 +27,15 @@ pub(crate) enum Extent {
     Whole,
 }
 
-impl Running {
-    /// Calls [`stabilise`] for the source and the demuxer.
-    pub(crate) fn with_stable_programme(self, path: &str, extent: Extent) -> Result<Self, Failure> {
-        let (source, demuxer) = (
-            self.element(Pipeline::SOURCE)?,
-            self.element(Pipeline::DEMUX)?,
-        );
-        stabilise(&source, &demuxer, Path::new(path), extent)?;
-        Ok(self)
-    }
-}
-
-/// Makes `demuxer` expose every track of the file at `path` from the start, and never change them.
-/// Returns whether `source` has to output anything else than the file for that.
-pub(crate) fn stabilise(
-    source: &gst::Element,
-    demuxer: &gst::Element,
-    path: &Path,
-    extent: Extent,
-) -> Result<bool, Failure> {
+/// Makes the demuxer of `running` expose every track of the file at `path` from the start, and never change them.
+/// Returns whether the source has to output anything else than the file for that.
+pub(crate) fn stabilise(running: &Running, path: &Path, extent: Extent) -> Result<bool, Failure> {
     let limit_bytes = match extent {
         Extent::Start => 8 << 20,
         Extent::Tables | Extent::Whole => u64::MAX,
     };
-    let pad = source.static_pad("src");
-    let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
+    let pad = running.pad(Pipeline::SOURCE, "src")?;
+    let demuxer = &running.element(Pipeline::DEMUX)?;
     let open = || Original::open(path).map_err(|error| unreadable(&error));
     let name = demuxer.factory().map(|factory| factory.name());
     let packets = match (name.as_deref(), extent) {

@@ -17,20 +17,19 @@ use container::mp4::random_access::{FrameIndex, RankedSample};
 use container::mp4::samples::{Presentation, Runs};
 use container::mp4::{annex_b, palette};
 use container::seek::ts;
-use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::{FrameRange, FrameRate};
 
+use super::demux::video_caps;
 use super::demuxed_video::coded_pad;
+use super::frame_list::{Expected, FrameList, Start};
 use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
 use super::stored_frames::h264_header;
-use super::{Index, Input, video_caps};
+use super::{Index, Input};
 use crate::base::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
-use crate::base::pipeline::{FailureSlot, Pipeline, Running, internal};
-use crate::decode::decoder_check::DecoderCheck;
-use crate::decode::frame_order::{Expected, Start};
+use crate::base::pipeline::{Pipeline, Running, app_source, chain, codec_data, internal};
 use crate::source::codec::VideoCodec;
 use crate::source::frame_map::Starts;
 use crate::source::raw_rows;
@@ -77,11 +76,8 @@ pub(crate) fn add_record(caps: &mut gst::Caps, glbl: Option<&[u8]>) {
 
 /// A parser for the frame headers of a stream with these `caps`.
 pub(crate) fn header_parser(caps: &gst::CapsRef) -> Parser {
-    let structure = caps.structure(0);
-    let record = structure.and_then(|it| it.get::<gst::Buffer>("codec_data").ok());
-    let record = record.and_then(|it| it.into_mapped_buffer_readable().ok());
     let codec = VideoCodec::of(caps).map_or("", |codec| codec.name);
-    Parser::new(codec, record.as_deref())
+    Parser::new(codec, codec_data(caps).as_deref())
 }
 
 /// Start of each frame of `video` that is shown, counted from the first.
@@ -125,7 +121,7 @@ impl SampleFeed {
         let starts_ns = facts.variable_frame_rate;
         let starts_ns = starts_ns.then(|| starts_ns_of(video, movie.timescale));
         let starts_ns = starts_ns.transpose().map_err(|error| to_failure(&error))?;
-        let mut caps = video_caps(input.path, index, video.id)?;
+        let mut caps = video_caps(input.path, "mp4", index.patches(Some(&[video.id])))?;
         if let Some(palette) = palette::of(video)
             .or_fall_back("Using the default colour table")
             .flatten()
@@ -279,9 +275,17 @@ impl SampleFeed {
             && (self.path == RenderPath::OnePass || self.path == RenderPath::Copy && !needs_times)
     }
 
-    /// Checks the frames after the decoder, and drops those that are hidden or outside the range.
-    /// The others get their presentation times, relative to the first frame of the video.
-    pub(crate) fn check_frames(&self, running: &Running) -> Result<DecoderCheck, Failure> {
+    /// Builds `description`, which gets the samples once it plays.
+    pub(crate) fn open(self, description: &Pipeline) -> Result<(Running, FrameList), Failure> {
+        let running = Running::build(&chain![app_source(), description])?;
+        let frames = self.frame_list(&running)?;
+
+        let source = running.app_source()?;
+        running.feed(vec![source.clone()], move || self.push_all(&source))?;
+        Ok((running, frames))
+    }
+
+    fn frame_list(&self, running: &Running) -> Result<FrameList, Failure> {
         let index = self.index.clone();
         let frames = index.first + self.requested.start..index.first + self.requested.end;
         let expected = Expected {
@@ -303,53 +307,26 @@ impl SampleFeed {
         } else {
             Method::Ranks(index)
         };
-        let numbering = Numbering::new(method, self.rate);
-        let coded = coded_pad(running, self.path, true)?;
-        DecoderCheck::install(running, &coded, numbering, expected, !self.starts_closed)
+        Ok(FrameList {
+            coded: coded_pad(running, self.path, true)?,
+            numbering: Numbering::new(method, self.rate),
+            expected,
+            has_lead_in: !self.starts_closed,
+        })
     }
 
-    /// Feeds `running` from a separate thread, which ends with the pipeline.
-    pub(crate) fn start(self, running: &Running) -> Result<(), Failure> {
-        let source = running
-            .element(Pipeline::SOURCE)?
-            .downcast::<gst_app::AppSrc>()
-            .map_err(|_| internal("the source is not an appsrc"))?;
-        self.start_with(source, running.failure_slot())
-    }
-
-    /// Like [`Self::start`], but feeds `source`. A read error is stored in `failure_slot`.
-    pub(crate) fn start_with(
-        self,
-        source: gst_app::AppSrc,
-        failure_slot: FailureSlot,
-    ) -> Result<(), Failure> {
+    fn push_all(self, source: &gst_app::AppSrc) -> Result<(), Failure> {
         source.set_caps(Some(&self.caps));
-        std::thread::Builder::new()
-            .name("feed".to_owned())
-            .spawn(move || self.push_all(&source, &failure_slot))
-            .map_err(|error| internal(&error.to_string()))?;
-        Ok(())
-    }
 
-    fn push_all(self, source: &gst_app::AppSrc, failure_slot: &FailureSlot) {
         let mut parser = header_parser(&self.caps);
         for coded_frame in &self.samples {
-            let buffer = match self.read(coded_frame, &mut parser) {
-                Ok(Some(buffer)) => buffer,
-                Ok(None) => continue,
-                Err(failure) => {
-                    let _ = failure_slot.set(failure);
-                    break;
-                }
-            };
-            // The push fails once all wanted frames have been decoded, or when the pipeline is
-            // shutting down.
-            if source.push_buffer(buffer).is_err() {
-                return;
+            if let Some(buffer) = self.read(coded_frame, &mut parser)?
+                && source.push_buffer(buffer).is_err()
+            {
+                break;
             }
         }
-        // Send EOS after an error too: it stops the pipeline, which then reports the error.
-        let _ended = source.end_of_stream();
+        Ok(())
     }
 
     fn read_bytes(&self, coded_frame: &RankedSample) -> Result<Vec<u8>, Failure> {
@@ -445,9 +422,7 @@ pub(crate) fn nal_length_bytes(caps: &gst::CapsRef) -> Option<usize> {
         "video/x-h265" => 21,
         _ => return None,
     };
-    let codec_data = structure.get::<gst::Buffer>("codec_data").ok()?;
-    let codec_data = codec_data.into_mapped_buffer_readable().ok()?;
-    let byte = codec_data.get(position)?;
+    let byte = *codec_data(caps)?.get(position)?;
     Some(usize::from(byte & 3) + 1)
 }
 

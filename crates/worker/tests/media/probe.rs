@@ -9,6 +9,7 @@ use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Probe;
 use testkit_base::samples;
+use worker::decode::elements::with_parser;
 use worker::source::codec::VideoCodec;
 
 use super::cases::{Case, Expect, Facts, for_each};
@@ -126,7 +127,7 @@ fn decoded(path: &Path, probe: &Probe) -> u64 {
         let pipeline = weak.upgrade().expect("running");
         let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
         let codec = VideoCodec::of(&caps);
-        let text = codec.map_or_else(String::new, |codec| format!("{} ! ", codec.elements(1)));
+        let text = codec.map_or_else(String::new, |codec| format!("{} ! ", with_parser(codec, 1)));
         let text = format!("queue ! {text}fakesink name=sink sync=false async=false");
         let bin = gst::parse::bin_from_description(&text, true).expect("a bin");
         pipeline.add(&bin).expect("a new bin");

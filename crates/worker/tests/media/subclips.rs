@@ -15,6 +15,7 @@ use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Mode};
 use protocol::worker::{FileTask, Task};
 use testkit_base::samples;
+use worker::decode::elements::with_parser;
 use worker::source::codec::VideoCodec;
 
 use super::cases::{Case, case, cases};
@@ -258,7 +259,7 @@ fn decode<T: Send + 'static>(
                     }
                     _ => "",
                 };
-                format!("{}{small}", codec.elements(1))
+                format!("{}{small}", with_parser(codec, 1))
             }
             (None, Selection::Audio(selected)) if track == Some(selected) => {
                 let decoder = if raw {

@@ -8,8 +8,9 @@
 //! timestamps and lasts a whole number of packets.
 
 use container::audio_clock::{SYNC_TOLERANCE_NS, is_jitter, samples_in};
-use gst::prelude::*;
 use parking_lot::Mutex;
+
+use crate::base::pipeline::{Element, audio_info, element, on_buffer, pad_of};
 
 /// Matroska and FLV round timestamps to milliseconds.
 const ROUNDING_NS: u64 = 1_500_000;
@@ -20,25 +21,18 @@ const GAP_MAX_NS: u64 = 2 * SYNC_TOLERANCE_NS;
 /// Timestamps are regular after this many punctual packets of the same duration.
 const REGULAR_PACKETS: u32 = 4;
 
-/// Retimes the input of each resampler in `pipeline`. Every pipeline that decodes audio for an
-/// output has one, even if the sample rate stays the same.
-pub(crate) fn install(pipeline: &gst::Pipeline) {
-    for element in pipeline.iterate_elements().into_iter().flatten() {
-        let factory = element.factory();
-        if factory.is_some_and(|factory| factory.name() == "audioresample")
-            && let Some(sink) = element.static_pad("sink")
-        {
-            let detector = Mutex::new(GapDetector::default());
-            sink.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-                let caps = pad.current_caps();
-                let format = caps.and_then(|caps| gst_audio::AudioInfo::from_caps(&caps).ok());
-                if let Some((buffer, format)) = info.buffer_mut().zip(format) {
-                    retime(&mut detector.lock(), &format, buffer.make_mut());
-                }
-                gst::PadProbeReturn::Ok
-            });
-        }
-    }
+/// A resampler whose input is retimed. Every pipeline that decodes audio for an output has one, even
+/// if the sample rate stays the same.
+pub(crate) fn resampler() -> Element {
+    element("audioresample").on_build(|resampler| {
+        let detector = Mutex::new(GapDetector::default());
+        on_buffer(&pad_of(resampler, "sink")?, move |pad, buffer| {
+            if let Some(format) = audio_info(pad) {
+                retime(&mut detector.lock(), &format, buffer.make_mut());
+            }
+        });
+        Ok(())
+    })
 }
 
 fn retime(detector: &mut GapDetector, format: &gst_audio::AudioInfo, buffer: &mut gst::BufferRef) {

@@ -5,12 +5,8 @@
 use gst::glib;
 use gst::prelude::*;
 use gst_audio::AudioChannelPosition as Speaker;
-use protocol::failure::Failure;
 
-use crate::base::subclass;
-
-/// The name of the element.
-pub(crate) const ELEMENT: &str = "reelmeshbluraypcm";
+use crate::base::pipeline::{Element, own_element};
 
 const SAMPLE_BYTES: usize = 3;
 
@@ -19,9 +15,8 @@ glib::wrapper! {
         @extends gst_audio::AudioDecoder, gst::Element, gst::Object;
 }
 
-/// Makes the element available to pipelines.
-pub(crate) fn register() -> Result<(), Failure> {
-    subclass::register(ELEMENT, Decoder::static_type())
+pub(super) fn element() -> Element {
+    own_element("reelmeshbluraypcm", Decoder::static_type)
 }
 
 /// The format in the header of a frame.

@@ -5,6 +5,9 @@
 
 use gst::prelude::*;
 use parking_lot::Mutex;
+use protocol::failure::Failure;
+
+use crate::base::pipeline::pad_of;
 
 /// The offset of the first audio frame in two bytes, and the format in three.
 const HEADER_BYTES: usize = 5;
@@ -12,37 +15,35 @@ const HEADER_BYTES: usize = 5;
 const FIRST_OFFSET: u16 = 4;
 const GROUP_SAMPLES: usize = 4;
 
-/// Applies the workaround to every `dvdlpcmdec` in `pipeline`.
-pub(crate) fn align_groups(pipeline: &gst::Pipeline) {
-    let elements = pipeline.iterate_elements().into_iter().flatten();
-    let decoders = elements.filter(|it| it.factory().is_some_and(|it| it.name() == "dvdlpcmdec"));
-    for sink in decoders.filter_map(|decoder| decoder.static_pad("sink")) {
-        let rest = Mutex::new(Vec::new());
-        sink.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-            let caps = pad.current_caps();
-            let structure = caps.as_ref().and_then(|caps| caps.structure(0));
-            if structure.is_none_or(|it| it.name() != "audio/x-private1-lpcm") {
-                return gst::PadProbeReturn::Remove;
-            }
-            let Some(buffer) = info.buffer_mut() else {
-                return gst::PadProbeReturn::Ok;
-            };
-            let mut rest = rest.lock();
-            if buffer.flags().contains(gst::BufferFlags::DISCONT) {
-                rest.clear();
-            }
-            let bytes = buffer.map_readable().ok();
-            let Some(packet) = bytes.and_then(|bytes| repack(&bytes, &mut rest)) else {
-                return gst::PadProbeReturn::Ok;
-            };
-            if packet.len() == HEADER_BYTES {
-                return gst::PadProbeReturn::Handled;
-            }
-            let memory = gst::Memory::from_mut_slice(packet);
-            buffer.make_mut().replace_all_memory(memory);
-            gst::PadProbeReturn::Ok
-        });
-    }
+/// Applies the workaround to a `dvdlpcmdec`.
+pub(super) fn align_groups(decoder: &gst::Element) -> Result<(), Failure> {
+    let sink = pad_of(decoder, "sink")?;
+    let rest = Mutex::new(Vec::new());
+    sink.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let caps = pad.current_caps();
+        let structure = caps.as_ref().and_then(|caps| caps.structure(0));
+        if structure.is_none_or(|it| it.name() != "audio/x-private1-lpcm") {
+            return gst::PadProbeReturn::Remove;
+        }
+        let Some(buffer) = info.buffer_mut() else {
+            return gst::PadProbeReturn::Ok;
+        };
+        let mut rest = rest.lock();
+        if buffer.flags().contains(gst::BufferFlags::DISCONT) {
+            rest.clear();
+        }
+        let bytes = buffer.map_readable().ok();
+        let Some(packet) = bytes.and_then(|bytes| repack(&bytes, &mut rest)) else {
+            return gst::PadProbeReturn::Ok;
+        };
+        if packet.len() == HEADER_BYTES {
+            return gst::PadProbeReturn::Handled;
+        }
+        let memory = gst::Memory::from_mut_slice(packet);
+        buffer.make_mut().replace_all_memory(memory);
+        gst::PadProbeReturn::Ok
+    });
+    Ok(())
 }
 
 /// Puts `rest` before the samples of `packet`, and moves an incomplete end to `rest`.

@@ -5,16 +5,14 @@
 
 mod ffv1;
 mod headers;
-mod relabel;
 mod repair;
 
 use std::fmt;
 
 use gst::prelude::*;
 
-pub(crate) use self::relabel::is_uncompressed;
-use crate::base::pipeline::Pipeline;
-use crate::source::codec::VideoCodec;
+use crate::base::pipeline::{Pipeline, factory_name, filter_buffers};
+use crate::source::relabel;
 
 /// The pixel format of a coded frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,37 +91,23 @@ fn lists_format(decoder: &str, format: &str) -> bool {
     gst::ElementFactory::find(decoder).is_some_and(|factory| factory.can_src_any_caps(&caps))
 }
 
-/// Changes the elements of JPEG 2000 to those for RGB and XYZ with more than 8 bits.
-pub(crate) const fn with_openjpeg(mut codec: VideoCodec) -> VideoCodec {
-    // FFmpeg's MXF muxer describes RGB as YUV.
-    codec.parser = "jpeg2000parse ! capssetter caps=image/x-jpc,sampling=RGB";
-    codec.decoder = "openjpegdec";
-    codec
-}
-
-/// Adds the workarounds to `pipeline`, if it decodes a source.
-pub(crate) fn install(pipeline: &gst::Pipeline) {
-    let marker = pipeline.by_name(Pipeline::DECODED);
-    let mut upstream =
-        std::iter::successors(marker, |it| upstream_pad(it)?.parent_element()).skip(1);
-    let Some(decoder) = upstream.find(|it| factory_name(it) != crate::decode::conform::NAME) else {
-        return;
-    };
-
-    let name = factory_name(&decoder);
+/// Adds the workarounds to the `decoder` of a source.
+pub(super) fn install(decoder: &gst::Element) {
+    let name = factory_name(decoder);
     match name.as_str() {
-        "av1dec" => relabel::install(&decoder, relabel::of_av1),
-        "openjpegdec" => repair::install(&decoder, repair::jpeg2000),
-        "pngdec" => repair::install(&decoder, repair::png),
+        "av1dec" => relabel::install(decoder, relabel::of_av1),
+        "openjpegdec" => repair::install(decoder, repair::jpeg2000),
+        "pngdec" => repair::install(decoder, repair::png),
         "identity" => {
-            let demuxer = pipeline.by_name(Pipeline::DEMUX);
+            let sibling = |name| decoder.parent().and_downcast::<gst::Bin>()?.by_name(name);
+            let demuxer = sibling(Pipeline::DEMUX);
             if demuxer.is_none_or(|demuxer| factory_name(&demuxer) == "qtdemux")
-                && let Some(entry) = pipeline.by_name(Pipeline::ENTRY)
+                && let Some(entry) = sibling(Pipeline::ENTRY)
             {
                 relabel::install(&entry, relabel::of_quicktime);
             }
         }
-        _ if name.starts_with("avdec_") => drop_unsupported_frames(&decoder, name),
+        _ if name.starts_with("avdec_") => drop_unsupported_frames(decoder, name),
         _ => {}
     }
 }
@@ -133,27 +117,15 @@ pub(crate) fn upstream_pad(element: &gst::Element) -> Option<gst::Pad> {
     element.static_pad("sink")?.peer()
 }
 
-fn factory_name(element: &gst::Element) -> String {
-    let name = element.factory().map(|factory| factory.name().to_string());
-    name.unwrap_or_default()
-}
-
 /// The probe checks only the first frame. A later one that would crash `decoder` counts as lost.
 fn drop_unsupported_frames(decoder: &gst::Element, name: String) {
     let Some(pad) = decoder.static_pad("sink") else {
         return;
     };
 
-    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        let format = info.buffer().and_then(|buffer| {
-            let caps = pad.current_caps()?;
-            let frame = buffer.map_readable().ok()?;
-            PixelFormat::read(&caps, &frame)
-        });
-        if format.is_none_or(|format| format.is_output_of(&name)) {
-            gst::PadProbeReturn::Ok
-        } else {
-            gst::PadProbeReturn::Handled
-        }
+    filter_buffers(&pad, move |pad, buffer| {
+        let frame = pad.current_caps().zip(buffer.map_readable().ok());
+        let format = frame.and_then(|(caps, frame)| PixelFormat::read(&caps, &frame));
+        format.is_none_or(|format| format.is_output_of(&name))
     });
 }

@@ -16,9 +16,9 @@ use protocol::media::Resolution;
 use protocol::media::probe::VideoTrack;
 
 use self::rewrite::Rewriter;
-use crate::base::pipeline::internal;
+use crate::base::pipeline::{codec_data, pad_of};
 use crate::decode::elements::turned;
-use crate::jobs::ladder::pipeline::is_progressive;
+use crate::source::codec::is_progressive;
 
 /// Whether to skip the filter if no output is larger than the upright size `largest`.
 pub(crate) fn applies(video: &VideoTrack, largest: Resolution) -> bool {
@@ -31,8 +31,7 @@ pub(crate) fn applies(video: &VideoTrack, largest: Resolution) -> bool {
 
 /// Rewrites the frames that enter `decoder`. A byte stream, as in MPEG-TS, stays unchanged.
 pub(crate) fn install(decoder: &gst::Element) -> Result<(), Failure> {
-    let pad = decoder.static_pad("sink");
-    let pad = pad.ok_or_else(|| internal("the decoder has no sink pad"))?;
+    let pad = pad_of(decoder, "sink")?;
     let stream = Mutex::new(Stream::default());
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(mask, move |_, info| {
@@ -71,6 +70,5 @@ impl Stream {
 }
 
 fn rewriter_for(caps: &gst::CapsRef) -> Option<Rewriter> {
-    let hvcc = caps.structure(0)?.get::<gst::Buffer>("codec_data").ok()?;
-    Rewriter::new(&hvcc.map_readable().ok()?)
+    Rewriter::new(&codec_data(caps)?)
 }

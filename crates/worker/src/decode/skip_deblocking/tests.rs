@@ -3,21 +3,37 @@
 use testkit_base::probe::ProbeBuilder;
 
 use super::*;
-use crate::base::pipeline::{Pipeline, Running};
+use crate::base::pipeline::{Element, Running, app_sink, caps, chain, element, raw_video};
 
 const FRAMES: usize = 13;
 
-/// The output of `elements` for a video that x265 encodes with `options`.
-fn samples(options: &str, elements: &str) -> Vec<gst::Sample> {
+/// The output of `last` for a video that x265 encodes with `options`.
+fn samples(options: &str, last: Element) -> Vec<gst::Sample> {
     gst::init().unwrap();
-    let text = format!(
-        "videotestsrc num-buffers={FRAMES} pattern=zone-plate kx2=9 ky2=9 kt=3 kxt=9 ! \
-         video/x-raw,format=I420,width=320,height=256 ! \
-         x265enc option-string=frame-threads=1:bframes=3:b-adapt=0:scenecut=0:{options} \
-         qp=36 log-level=none ! h265parse ! video/x-h265,stream-format=hvc1 ! {elements} ! \
-         appsink name=sink0 sync=false async=false wait-on-eos=false"
-    );
-    let running = Running::build(&Pipeline { text }).unwrap();
+    let pattern = element("videotestsrc")
+        .set("num-buffers", FRAMES as u64)
+        .set("pattern", "zone-plate")
+        .set("kx2", 9)
+        .set("ky2", 9)
+        .set("kt", 3)
+        .set("kxt", 9);
+    let all_options = format!("frame-threads=1:bframes=3:b-adapt=0:scenecut=0:{options}");
+    let description = chain![
+        pattern,
+        raw_video()
+            .with("format", "I420")
+            .with("width", 320)
+            .with("height", 256),
+        element("x265enc")
+            .set("option-string", all_options)
+            .set("qp", 36)
+            .set("log-level", "none"),
+        "h265parse",
+        caps("video/x-h265").with("stream-format", "hvc1"),
+        last,
+        app_sink(0, 0).set("wait-on-eos", false),
+    ];
+    let running = Running::build(&description).unwrap();
     let sink = running.sink(0).unwrap();
     running.play().unwrap();
     let next = || sink.try_pull_sample(gst::ClockTime::from_seconds(30));
@@ -32,7 +48,6 @@ fn bytes(sample: &gst::Sample) -> Vec<u8> {
 
 #[test]
 fn only_non_reference_frames_change_and_only_slightly() {
-    let skipping = format!("avdec_h265 name={}", Pipeline::SKIP_DEBLOCKING);
     for options in [
         "sao=1",
         "sao=0:slices=2",
@@ -41,7 +56,8 @@ fn only_non_reference_frames_change_and_only_slightly() {
         "temporal-layers=1",
         "hash=1",
     ] {
-        let [exact, fast] = ["avdec_h265", &skipping].map(|decoder| samples(options, decoder));
+        let exact = samples(options, element("avdec_h265"));
+        let fast = samples(options, element("avdec_h265").on_build(install));
         let mut changed = Vec::new();
         for (frame, (exact, fast)) in exact.iter().zip(&fast).enumerate() {
             let (exact, fast) = (bytes(exact), bytes(fast));
@@ -58,7 +74,7 @@ fn only_non_reference_frames_change_and_only_slightly() {
 
 #[test]
 fn damaged_headers_cause_no_panic() {
-    let samples = samples("weightb=1", "identity");
+    let samples = samples("weightb=1", element("identity"));
     let caps = samples[0].caps().unwrap();
     let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
     let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
@@ -81,7 +97,7 @@ fn damaged_headers_cause_no_panic() {
 
 /// A stream's caps, its SPS and PPS, and the two slices of a non-reference frame.
 fn units() -> (gst::Caps, [Vec<u8>; 4]) {
-    let samples = samples("slices=2", "identity");
+    let samples = samples("slices=2", element("identity"));
     let caps = samples[0].caps().unwrap().to_owned();
     let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
     let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();

@@ -8,8 +8,9 @@ use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::worker::{PCM_FILE, PCM_SAMPLE_RATE};
 
-use super::pipeline::{CHANNELS, SAMPLE_RATE};
-use crate::base::pipeline::internal;
+use super::pipeline::{CHANNELS, SAMPLE_RATE, interleaved};
+use crate::base::pipeline::{chain, internal};
+use crate::decode::audio::{resampler, with_workarounds};
 use crate::decode::coded_samples;
 use crate::write::fragments;
 
@@ -32,9 +33,15 @@ pub(crate) fn run(input: &str, output: &str) -> Result<(), Failure> {
         .field("channels", i32::from(CHANNELS))
         .field("codec_data", gst::Buffer::from_slice(CONFIG))
         .build();
-    let decoder = format!(
-        "avdec_aac ! audioconvert ! audioresample ! audio/x-raw,format=S16LE,layout=interleaved,channels=1,rate={PCM_SAMPLE_RATE}"
-    );
+    let mono = interleaved("S16LE")
+        .with("channels", 1)
+        .with("rate", PCM_SAMPLE_RATE);
+    let decoder = chain![
+        with_workarounds("avdec_aac"),
+        "audioconvert",
+        resampler(),
+        mono
+    ];
     let decoded: Arc<Mutex<Vec<u8>>> = Arc::default();
     let in_sink = Arc::clone(&decoded);
     coded_samples::decode_each(&decoder, &caps, samples.collect(), move |sample| {

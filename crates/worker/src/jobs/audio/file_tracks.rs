@@ -10,9 +10,8 @@ use protocol::media::probe::AudioTrack;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::worker::Recording;
 
-use super::pcm::{self, Excerpt, PcmTrack};
+use super::pcm::{self, Excerpt, PcmTrack, PcmTrackPlan, pcm_track_plans};
 use crate::base::pipeline::internal;
-use crate::jobs::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 use crate::source::Input;
 use crate::source::original::Original;
 use crate::write::output::Output;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use container::audio_clock::AudioClock;
 use container::mp4::channels::{self, Speaker};
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::Peaks;
@@ -15,7 +14,7 @@ use protocol::worker::{AudioOutput, AudioTask};
 use super::downmix::{Downmix, can_clip};
 use super::mix::{Limiter, Mixer};
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline};
-use crate::base::pipeline::{Pipeline, Running, internal, sample_time, wake};
+use crate::base::pipeline::{Running, internal, sample_bytes, sample_time};
 use crate::jobs::audio::waveform::PeakBuilder;
 use crate::write::output::Output;
 
@@ -86,9 +85,6 @@ impl MixGraph {
             }
         };
         let outputs = task.outputs.iter().zip(encoders).map(|(output, encoder)| {
-            let source = encoder
-                .element(Pipeline::SOURCE)?
-                .downcast::<gst_app::AppSrc>();
             Ok(Mix {
                 spec: output.clone(),
                 mixer: Mixer::new(output.tracks.len()),
@@ -100,7 +96,7 @@ impl MixGraph {
                         range,
                     )
                 }),
-                source: source.map_err(|_| internal("the encoder has no appsrc"))?,
+                source: encoder.app_source()?,
             })
         });
         Ok(Self {
@@ -317,40 +313,41 @@ pub(super) fn connect(
     clock: AudioClock,
     mix_graph: &Arc<Mutex<MixGraph>>,
 ) -> Result<(), Failure> {
-    let (mix_graph, failure_slot) = (Arc::clone(mix_graph), decode.failure_slot());
-    let callbacks = gst_app::AppSinkCallbacks::builder()
-        .new_sample(move |sink| {
-            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let buffer = sample.buffer().ok_or(gst::FlowError::Error)?;
-            let caps = sample.caps().ok_or(gst::FlowError::Error)?;
-            let pcm = buffer
-                .map_readable()
-                .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
-            let samples: Vec<f32> = pcm
-                .chunks_exact(4)
-                .filter_map(|bytes| Some(f32::from_le_bytes(bytes.try_into().ok()?)))
-                .collect();
-            let channels = caps
-                .structure(0)
-                .and_then(|caps| caps.get::<i32>("channels").ok());
-            let channels = channels.and_then(|channels| usize::try_from(channels).ok());
-            let channels = channels.unwrap_or(1).max(1);
-            let count = (samples.len() / channels) as u64;
-            let mut mix_graph = mix_graph.lock();
-            for part in clock.parts(sample_time(&sample), count, SAMPLE_RATE) {
-                let offset = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
-                let from = offset(part.skip);
-                let samples = &samples[from..from + offset(part.take)];
-                mix_graph
-                    .take(position, part.at, caps, samples)
-                    .map_err(|failure| failure_slot.set(failure))?;
-            }
-            if mix_graph.is_full() {
-                wake(sink);
-            }
-            Ok(gst::FlowSuccess::Ok)
-        })
-        .build();
-    decode.sink(index)?.set_callbacks(callbacks);
-    Ok(())
+    let (mix_graph, wake) = (Arc::clone(mix_graph), decode.waker());
+    decode.on_sample(index, move |sample| {
+        let caps = sample
+            .caps()
+            .ok_or_else(|| internal("decoded audio has no caps"))?;
+        let pcm = sample_bytes(&sample)?;
+        let samples: Vec<f32> = pcm
+            .as_chunks()
+            .0
+            .iter()
+            .copied()
+            .map(f32::from_le_bytes)
+            .collect();
+        let channels = caps
+            .structure(0)
+            .and_then(|caps| caps.get::<i32>("channels").ok());
+        let channels = channels
+            .map_or(1, |channels| channels.unsigned_abs() as usize)
+            .max(1);
+        let count = (samples.len() / channels) as u64;
+
+        let mut mix_graph = mix_graph.lock();
+        for part in clock.parts(sample_time(&sample), count, SAMPLE_RATE) {
+            let offset = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
+            let from = offset(part.skip);
+            mix_graph.take(
+                position,
+                part.at,
+                caps,
+                &samples[from..from + offset(part.take)],
+            )?;
+        }
+        if mix_graph.is_full() {
+            wake();
+        }
+        Ok(())
+    })
 }

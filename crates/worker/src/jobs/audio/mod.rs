@@ -32,9 +32,8 @@ pub mod waveform;
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
+use std::sync::atomic::Ordering;
 
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::Manifest;
@@ -43,15 +42,14 @@ use protocol::worker::AudioTask;
 pub(crate) use self::timeline::Timeline;
 
 use self::mix_graph::MixGraph;
+use self::pipeline::{CHANNELS, SAMPLE_RATE};
 use self::track::AacTrack;
-use crate::base::pipeline::{Pipeline, Running, Selection, internal, stream_time, wake};
+use crate::base::pipeline::Running;
 use crate::source::Input;
 use crate::source::audio::audio_reader::AudioReader;
 use crate::source::original::is_partial;
 use crate::write::output::Output;
 
-const SAMPLE_RATE: u32 = 48_000;
-const CHANNELS: u16 = 2;
 /// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
 const FRAME: u64 = AudioTask::FRAME_SAMPLES;
 /// The encoder's first frame contains only its delay (priming) and is dropped.
@@ -61,8 +59,6 @@ const TRAILING_FRAMES: u64 = 8;
 /// AAC frames that are encoded before an independent piece. In these two seconds, the limiter and
 /// the encoder's rate control settle.
 const PRE_ROLL_FRAMES: u64 = 96;
-/// Coded frames that are searched for the earliest presentation time; more than any reorder depth.
-const ORIGIN_FRAMES: u32 = 40;
 
 /// Renders `task` from `input` into `output`, and reports the number of encoded AAC frames.
 pub(crate) fn run(
@@ -87,7 +83,7 @@ pub(crate) fn run(
             duration_ns,
             samples.start / FRAME,
         ));
-        track.attach(&encode.sink(0)?, encode.failure_slot());
+        track.attach(&encode)?;
         encode.play()?;
         encoders.push((encode, track));
     }
@@ -151,7 +147,7 @@ fn decode_into(
     tick: &mut dyn FnMut(),
 ) -> Result<(), Failure> {
     let tracks = task.tracks();
-    let description = pipeline::decode(&task.probe, &task.outputs)?;
+    let description = pipeline::decode(&task.probe, &tracks)?;
     let connect = |decode: &Running, clocks: Vec<_>| {
         let mut sinks = tracks.iter().zip(clocks).enumerate();
         sinks.try_for_each(|(index, (track, clock))| {
@@ -199,52 +195,4 @@ fn prefetch(task: &AudioTask, input: Input<'_>, tracks: &[u16]) -> Result<(), Fa
     let end_s = encoded_samples(task).end / u64::from(SAMPLE_RATE) + READ_AHEAD_S;
     let end_ns = end_s.saturating_mul(1_000_000_000).cast_signed();
     AudioReader::of(input, tracks)?.map_or(Ok(()), |reader| reader.prefetch(end_ns))
-}
-
-/// Stream time of the first displayed video frame. Audio is placed relative to it.
-pub(crate) fn origin(input: Input<'_>) -> Result<i64, Failure> {
-    if let Some(start_ns) = input.video_start()? {
-        return Ok(start_ns);
-    }
-    // An audio-only file is timed from its first audio track.
-    let (selection, entry) = if input.probe.is_audio() {
-        (Selection::Audio(vec![0]), Pipeline::entry(0))
-    } else {
-        let codec = input.probe.video.codec.clone();
-        (Selection::Video { codec }, Pipeline::ENTRY.to_owned())
-    };
-    let description = pipeline::origin(input.probe, &entry)?;
-    let running = input.demux(&description, selection, Vec::new())?;
-    let pad = running
-        .element(&entry)?
-        .static_pad("sink")
-        .ok_or_else(|| internal("the entry has no sink pad"))?;
-    let earliest = Arc::new(AtomicI64::new(i64::MAX));
-    let seen = Arc::new(AtomicU32::new(0));
-    let found = Arc::new(AtomicBool::new(false));
-    let (lowest, counted, done_searching) =
-        (Arc::clone(&earliest), Arc::clone(&seen), Arc::clone(&found));
-    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        let segment = pad
-            .sticky_event::<gst::event::Segment>(0)
-            .and_then(|event| event.segment().downcast_ref::<gst::ClockTime>().cloned());
-        let time = info.buffer().zip(segment).and_then(|(buffer, segment)| {
-            stream_time(&segment, buffer.pts().or_else(|| buffer.dts()))
-        });
-        // Frames before 0 are references for others, and are not displayed.
-        if let Some(time) = time.filter(|time| *time >= 0) {
-            lowest.fetch_min(time, Ordering::Relaxed);
-        }
-        if counted.fetch_add(1, Ordering::Relaxed) >= ORIGIN_FRAMES {
-            done_searching.store(true, Ordering::Release);
-            if let Some(entry) = pad.parent_element() {
-                wake(&entry);
-            }
-            return gst::PadProbeReturn::Handled;
-        }
-        gst::PadProbeReturn::Ok
-    });
-    running.run(|| !found.load(Ordering::Acquire))?;
-    let earliest = earliest.load(Ordering::Relaxed);
-    Ok(if earliest == i64::MAX { 0 } else { earliest })
 }

@@ -7,18 +7,20 @@ use std::borrow::Cow;
 use std::fs::File;
 use std::sync::Arc;
 
-use crate::jobs::proxy::pipeline::PcmTrackPlan;
 use container::audio_clock::AudioClock;
 use container::mp4::cut::{Chunk, Span};
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::fallback::RenderPath;
-use protocol::media::probe::AudioTrack;
+use protocol::media::probe::{AudioTrack, Probe};
 
 use super::Timeline;
-use crate::base::pipeline::{Running, internal, sample_time};
-use crate::source::Input;
+use super::pipeline::{self, SAMPLE_RATE, interleaved, without_dither};
+use crate::base::pipeline::{Pipeline, Running, chain, internal, sample_bytes, sample_time};
+use crate::decode::audio::resampler;
+use crate::decode::elements::is_audio_decodable;
 use crate::source::audio::audio_reader::AudioReader;
+use crate::source::{Error, Input};
 use crate::write::output::{Output, Stream};
 
 /// Silence is written in blocks of this size.
@@ -40,16 +42,88 @@ fn can_exceed_full_scale(track: &AudioTrack) -> bool {
     can_be_float(track) || LOSSY.contains(&track.codec.as_str())
 }
 
+/// How an audio track is decoded to PCM.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PcmTrackPlan {
+    /// Position among the audio tracks of the source.
+    pub(crate) position: u16,
+    pub(crate) sample_rate: u32,
+    pub(crate) channels: u16,
+    /// Bit depth of the samples: 16 or 24 for integers, or [`FLOAT_BITS`].
+    pub(crate) sample_bits: u16,
+}
+
 impl PcmTrackPlan {
-    /// The same plan with floating-point samples.
-    pub(crate) fn as_float(&self) -> Self {
-        let mut plan = self.clone();
-        for integer in ["format=S16LE", "format=S24BE"] {
-            plan.pipeline.text = plan.pipeline.text.replace(integer, "format=F32BE");
+    /// Keeps the channels, sample rate and bit depth of `track`.
+    fn of(position: u16, track: &AudioTrack) -> Result<Self, Error> {
+        if track.sample_rate == 0 || track.channels == 0 {
+            return Err(Error::Track(position));
         }
-        plan.sample_bits = FLOAT_BITS;
-        plan
+        Ok(Self {
+            position,
+            sample_rate: track.sample_rate,
+            channels: track.channels,
+            sample_bits: if track.sample_bits > 16 { 24 } else { 16 },
+        })
     }
+
+    /// The same plan with floating-point samples.
+    pub(crate) const fn as_float(&self) -> Self {
+        Self {
+            sample_bits: FLOAT_BITS,
+            ..*self
+        }
+    }
+
+    /// The pipeline keeps the channel mask and sets no mix matrix, because an empty matrix would mix
+    /// the channels.
+    fn describe(&self, probe: &Probe) -> Result<Pipeline, Error> {
+        let samples = interleaved(match self.sample_bits {
+            16 => "S16LE",
+            24 => "S24BE",
+            _ => "F32BE",
+        })
+        .with("rate", self.sample_rate);
+        let mut format = samples.clone().with("channels", self.channels);
+        if self.channels > 2 {
+            // audioconvert would spread a mono or stereo part of a surround track over all speakers.
+            // `widened` adds silent channels instead.
+            format = format.or(samples.with("channels", [1, 2]));
+        }
+
+        let converter = without_dither().set("noise-shaping", "none");
+        let conversion = chain![converter, resampler().set("quality", 6), format];
+        pipeline::decode_with(probe, &[self.position], &conversion)
+    }
+}
+
+/// The audio tracks that can be decoded. Others are omitted, such as the spatial audio track that a
+/// phone records alongside stereo.
+pub(crate) fn pcm_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
+    let tracks = (0..).zip(&probe.audio);
+    let decodable = tracks.filter(|(_, track)| is_audio_decodable(&track.codec));
+    decodable
+        .map(|(position, track)| PcmTrackPlan::of(position, track))
+        .collect()
+}
+
+/// The tracks of the default audio rendition, as floating-point samples at its sample rate.
+pub(crate) fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
+    // This fails only if no track can be decoded, and the file is then silent.
+    let outputs = pipeline::outputs(probe).unwrap_or_default();
+    let mixed = outputs.first().map_or(&[][..], |output| &output.tracks);
+
+    let tracks = (0..)
+        .zip(&probe.audio)
+        .filter(|(position, _)| mixed.contains(position));
+    let plan = |(position, track): (u16, &AudioTrack)| {
+        let resampled = AudioTrack {
+            sample_rate: SAMPLE_RATE,
+            ..track.clone()
+        };
+        Ok(PcmTrackPlan::of(position, &resampled)?.as_float())
+    };
+    tracks.map(plan).collect()
 }
 
 /// Whether any of the integer samples in `pcm` is at full scale.
@@ -145,30 +219,20 @@ pub(crate) fn decode_excerpt(
     let clock = clocks.into_iter().next();
     let clock = clock.ok_or_else(|| internal("an audio track has no clock"))?;
     let clock = clock.from(begins_ns);
-    let (rate, failure_slot) = (task.sample_rate, decode.failure_slot());
-    let (sink, channels) = (Arc::clone(&writer), task.channels);
-    let callbacks = gst_app::AppSinkCallbacks::builder()
-        .new_sample(move |appsink| {
-            let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let buffer = sample.buffer().ok_or(gst::FlowError::Error)?;
-            let pcm = buffer
-                .map_readable()
-                .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
-            let pcm = widened(&pcm, &sample, channels);
-            let mut writer = sink.lock();
-            let frame_bytes = writer.frame_bytes;
-            let count = (pcm.len() / frame_bytes) as u64;
-            for part in clock.parts(sample_time(&sample), count, rate) {
-                let offset = |count: u64| usize::try_from(count).unwrap_or(0) * frame_bytes;
-                let from = offset(part.skip);
-                writer
-                    .take(part.at, &pcm[from..from + offset(part.take)])
-                    .map_err(|failure| failure_slot.set(failure))?;
-            }
-            Ok(gst::FlowSuccess::Ok)
-        })
-        .build();
-    decode.sink(0)?.set_callbacks(callbacks);
+    let (sink, rate, channels) = (Arc::clone(&writer), task.sample_rate, task.channels);
+    decode.on_sample(0, move |sample| {
+        let pcm = sample_bytes(&sample)?;
+        let pcm = widened(&pcm, &sample, channels);
+        let mut writer = sink.lock();
+        let frame_bytes = writer.frame_bytes;
+        let count = (pcm.len() / frame_bytes) as u64;
+        for part in clock.parts(sample_time(&sample), count, rate) {
+            let offset = |count: u64| usize::try_from(count).unwrap_or(0) * frame_bytes;
+            let from = offset(part.skip);
+            writer.take(part.at, &pcm[from..from + offset(part.take)])?;
+        }
+        Ok(())
+    })?;
     decode.run(|| {
         let writer = writer.lock();
         !writer.timeline.is_full() && !writer.has_clipped
@@ -195,7 +259,7 @@ fn open(
     excerpt: Excerpt,
     input: Input<'_>,
 ) -> Result<(Running, Vec<AudioClock>), Failure> {
-    let positions = [task.position];
+    let (positions, description) = ([task.position], task.describe(input.probe)?);
     let trusts_index = input.probe.render_path() < RenderPath::OnePass;
     if excerpt.seeks
         && excerpt.begins_ns > 0
@@ -205,9 +269,9 @@ fn open(
         let length_ns =
             (excerpt.length + 1).saturating_mul(1_000_000_000) / u64::from(task.sample_rate);
         let end_ns = excerpt.begins_ns.saturating_add_unsigned(length_ns);
-        return reader.open(&task.pipeline, &(excerpt.begins_ns..end_ns));
+        return reader.open(&description, &(excerpt.begins_ns..end_ns));
     }
-    input.open_audio(&task.pipeline, &positions)
+    input.open_audio(&description, &positions)
 }
 
 struct PcmWriter {

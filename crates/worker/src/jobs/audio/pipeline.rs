@@ -9,18 +9,15 @@
     clippy::iter_over_hash_type
 )]
 
-use std::collections::BTreeSet;
-use std::fmt::Write as _;
-
 use protocol::media::audio_roles::decide;
 use protocol::media::probe::Probe;
 use protocol::worker::AudioOutput;
 
-use crate::base::pipeline::Pipeline;
-use crate::decode::elements::{Error, audio_entry, source, track_decoder};
+use crate::base::pipeline::{Caps, Element, Pipeline, app_sink, app_source, caps, chain, element};
+use crate::decode::audio::{describe, resampler};
+use crate::source::Error;
+pub use crate::source::audio::SAMPLE_RATE;
 
-/// Sample rate of all published audio.
-pub const SAMPLE_RATE: u32 = 48_000;
 /// Number of channels of all published audio. Mono becomes two equal channels, and surround is
 /// downmixed, because every player supports stereo and players switch only between renditions with
 /// the same layout.
@@ -52,17 +49,6 @@ pub fn first_frame(ns: u64) -> u64 {
     u64::try_from(frame).unwrap_or(u64::MAX)
 }
 
-/// Builds a pipeline that discards the coded track at `entry`. The worker uses it to read the
-/// timestamps of the first frames.
-///
-/// # Errors
-/// The container is not supported.
-pub(crate) fn origin(probe: &Probe, entry: &str) -> Result<Pipeline, Error> {
-    source(&probe.container)?;
-    let text = format!("fakesink name={entry} sync=false async=false");
-    Ok(Pipeline { text })
-}
-
 /// The published audio renditions, as [`decide`] plans them.
 ///
 /// # Errors
@@ -76,21 +62,18 @@ pub fn outputs(probe: &Probe) -> Result<Vec<AudioOutput>, Error> {
     }
 }
 
-/// Decodes every track of `outputs` to interleaved 32-bit float samples with its own channels,
+/// Decodes `tracks` to interleaved 32-bit float samples with their own channels,
 /// which the worker mixes.
 ///
 /// # Errors
 /// An unsupported container or codec, or a missing track.
-pub(crate) fn decode(probe: &Probe, outputs: &[AudioOutput]) -> Result<Pipeline, Error> {
-    let tracks: BTreeSet<u16> = outputs
-        .iter()
-        .flat_map(|output| &output.tracks)
-        .copied()
-        .collect();
-    let conversion = format!(
-        "audioconvert ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format=F32LE,layout=interleaved,rate={SAMPLE_RATE}\""
-    );
-    decode_with(probe, tracks, &conversion)
+pub(crate) fn decode(probe: &Probe, tracks: &[u16]) -> Result<Pipeline, Error> {
+    let format = interleaved("F32LE").with("rate", SAMPLE_RATE);
+    decode_with(
+        probe,
+        tracks,
+        &chain!["audioconvert", resampler().set("quality", 6), format],
+    )
 }
 
 /// Decodes `tracks` to interleaved 32-bit integers, without changing their sample rate or any bit.
@@ -98,29 +81,27 @@ pub(crate) fn decode(probe: &Probe, outputs: &[AudioOutput]) -> Result<Pipeline,
 /// # Errors
 /// An unsupported container or codec, or a missing track.
 pub(crate) fn decode_unchanged(probe: &Probe, tracks: &[u16]) -> Result<Pipeline, Error> {
-    let conversion = "audioconvert dithering=none ! audio/x-raw,format=S32LE,layout=interleaved";
-    decode_with(probe, tracks.iter().copied(), conversion)
+    decode_with(
+        probe,
+        tracks,
+        &chain![without_dither(), interleaved("S32LE")],
+    )
 }
 
-fn decode_with(
+/// Decodes each of `tracks`, and passes it through `conversion` to its own sink.
+pub(super) fn decode_with(
     probe: &Probe,
-    tracks: impl IntoIterator<Item = u16>,
-    conversion: &str,
+    tracks: &[u16],
+    conversion: &Pipeline,
 ) -> Result<Pipeline, Error> {
-    source(&probe.container)?;
-    let mut text = String::new();
-    for (index, track) in tracks.into_iter().enumerate() {
-        let audio = probe.audio.get(usize::from(track));
-        let audio = audio.ok_or(Error::Track(track))?;
-        let _ = write!(
-            text,
-            " {} ! {} ! {conversion} ! appsink name={} sync=false async=false max-buffers=32",
-            audio_entry(index),
-            track_decoder(audio)?,
-            Pipeline::sink(index),
-        );
-    }
-    Ok(Pipeline { text })
+    let branch = |(index, track): (usize, &u16)| {
+        Ok(chain![
+            describe(probe, *track, index)?,
+            conversion,
+            app_sink(index, 32)
+        ])
+    };
+    tracks.iter().enumerate().map(branch).collect()
 }
 
 /// Builds the pipeline that encodes stereo float samples to raw AAC frames.
@@ -131,43 +112,58 @@ fn decode_with(
 ///
 /// The `fast` coder takes about half the time, and is only worse below 64 kbit/s per channel.
 pub(crate) fn encode(kbps: u32) -> Pipeline {
-    let coder = if kbps >= 128 { "fast" } else { "twoloop" };
-    let text = format!(
-        "appsrc name={} format=time block=true max-bytes=1048576 caps={} ! avenc_aac bitrate={} aac-ms=0 aac-coder={coder} ! audio/mpeg,mpegversion=4,stream-format=raw ! appsink name={} sync=false async=false max-buffers=32",
-        Pipeline::SOURCE,
-        pcm_caps(),
-        u64::from(kbps) * 1000,
-        Pipeline::sink(0),
-    );
-    Pipeline { text }
+    let encoder = element("avenc_aac")
+        .set("bitrate", u64::from(kbps) * 1000)
+        .set("aac-ms", 0)
+        .set("aac-coder", if kbps >= 128 { "fast" } else { "twoloop" });
+    let aac = caps("audio/mpeg")
+        .with("mpegversion", 4)
+        .with("stream-format", "raw");
+
+    chain![
+        mix_source().set("max-bytes", 1 << 20),
+        encoder,
+        aac,
+        app_sink(0, 32)
+    ]
 }
 
 /// Like [`encode`], but outputs 16-bit little-endian PCM.
 pub(crate) fn quantise() -> Pipeline {
-    convert("audioconvert dithering=none ! audio/x-raw,format=S16LE")
+    convert(chain![without_dither(), interleaved("S16LE")])
 }
 
 /// Like [`quantise`], but outputs mono at `sample_rate`.
 pub(crate) fn quantise_mono(sample_rate: u32) -> Pipeline {
-    convert(&format!(
-        "audioconvert ! audio/x-raw,format=F32LE,channels=1 ! audioresample ! audioconvert dithering=none ! audio/x-raw,format=S16LE,channels=1,rate={sample_rate}"
-    ))
+    convert(chain![
+        "audioconvert",
+        interleaved("F32LE").with("channels", 1),
+        resampler(),
+        without_dither(),
+        interleaved("S16LE")
+            .with("channels", 1)
+            .with("rate", sample_rate),
+    ])
 }
 
-fn convert(conversion: &str) -> Pipeline {
-    let text = format!(
-        "appsrc name={} format=time caps={} ! {conversion} ! appsink name={} sync=false async=false wait-on-eos=false",
-        Pipeline::SOURCE,
-        pcm_caps(),
-        Pipeline::sink(0),
-    );
-    Pipeline { text }
+fn convert(conversion: Pipeline) -> Pipeline {
+    let sink = app_sink(0, 0).set("wait-on-eos", false);
+    chain![mix_source().set("block", false), conversion, sink]
 }
 
-fn pcm_caps() -> String {
-    format!(
-        "\"audio/x-raw,format=F32LE,layout=interleaved,rate={SAMPLE_RATE},channels={CHANNELS}\""
-    )
+fn mix_source() -> Element {
+    let format = interleaved("F32LE").with("rate", SAMPLE_RATE);
+    app_source().set("caps", format.with("channels", CHANNELS))
+}
+
+pub(super) fn without_dither() -> Element {
+    element("audioconvert").set("dithering", "none")
+}
+
+pub(super) fn interleaved(format: &str) -> Caps {
+    caps("audio/x-raw")
+        .with("format", format)
+        .with("layout", "interleaved")
 }
 
 #[cfg(test)]
@@ -190,7 +186,7 @@ mod tests {
     }
 
     fn probe_with(tracks: Vec<AudioTrack>) -> Probe {
-        let mut probe = crate::jobs::ladder::pipeline::tests::probe();
+        let mut probe = crate::base::fixtures::probe();
         probe.audio = tracks;
         probe
     }
@@ -286,8 +282,7 @@ mod tests {
             track("ac3", None, None),
             track("pcm_s24be", None, None),
         ]);
-        let outputs = outputs(&probe).expect("offered");
-        let text = decode(&probe, &outputs).expect("offered").text;
+        let text = decode(&probe, &[0, 1]).expect("offered").to_string();
         let rest = |index: usize| {
             format!(
                 "audioconvert ! audioresample quality=6 ! \
@@ -298,9 +293,9 @@ mod tests {
         assert_eq!(
             text,
             format!(
-                " queue name=entry0 max-size-buffers=0 max-size-bytes=8388608 max-size-time=0 ! \
-                 ac3parse ! capssetter join=false caps=audio/x-ac3 ! avdec_ac3 ! {} \
-                 queue name=entry1 max-size-buffers=0 max-size-bytes=8388608 max-size-time=0 ! \
+                " queue max-size-buffers=0 max-size-time=0 max-size-bytes=8388608 name=entry0 ! \
+                 ac3parse ! capssetter caps=\"audio/x-ac3\" join=false ! avdec_ac3 ! {} \
+                 queue max-size-buffers=0 max-size-time=0 max-size-bytes=8388608 name=entry1 ! \
                  identity ! {}",
                 rest(0),
                 rest(1)

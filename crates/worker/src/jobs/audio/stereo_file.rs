@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use container::mp4::channels::{self, Speaker};
 use container::mp4::cut::{Chunk, Span};
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::probe::{AudioTrack, Probe};
@@ -18,7 +17,7 @@ use super::file_tracks::ExportAudio;
 use super::mix::Limiter;
 use super::mix_graph::push;
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, pipeline};
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Running, internal};
 use crate::write::cmaf::Media;
 use crate::write::output::{Output, Stream};
 
@@ -81,23 +80,20 @@ impl StereoTrack {
         tick: &mut dyn FnMut(),
     ) -> Result<Self, Failure> {
         let running = Running::build(&pipeline::encode(KBPS))?;
-        let source = running.element(Pipeline::SOURCE)?.downcast();
-        let source: gst_app::AppSrc = source.map_err(|_| internal("the encoder has no appsrc"))?;
+        let source = running.app_source()?;
         let received = Arc::new(Mutex::new(Received {
             stream: Some(scratch.stream()?),
             config: None,
             sizes: Vec::new(),
         }));
         let (sink_side, failure_slot) = (Arc::clone(&received), running.failure_slot());
-        let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
-            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+        running.on_sample(0, move |sample| {
             // Let the pipeline run on after a failure, because `push` would otherwise block.
             if let Err(failure) = sink_side.lock().take(&sample) {
                 let _ = failure_slot.set(failure);
             }
-            Ok(gst::FlowSuccess::Ok)
-        });
-        running.sink(0)?.set_callbacks(callbacks.build());
+            Ok(())
+        })?;
         running.play()?;
 
         let zeros = |samples: u64| vec![0.0; 2 * usize::try_from(samples).unwrap_or(0)];

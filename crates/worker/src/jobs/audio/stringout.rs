@@ -18,7 +18,7 @@ use super::file_tracks::sample_at;
 use super::mix_graph::{MixGraph, push};
 use super::track::AacTrack;
 use super::{FRAME, PRIMING_FRAMES, SAMPLE_RATE, decode_into, encoded_samples, pipeline};
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running, internal, sample_bytes};
 use crate::source::Input;
 use crate::source::sample_reader::unreadable;
 use crate::write::output::Output;
@@ -113,8 +113,7 @@ pub(super) fn default_mix(
 
     let (sink, mut pcm) = (quantiser.sink(0)?, Vec::new());
     while let Some(sample) = sink.try_pull_sample(gst::ClockTime::ZERO) {
-        let data = sample.buffer().and_then(|data| data.map_readable().ok());
-        pcm.extend_from_slice(&data.ok_or_else(|| internal("the audio mix cannot be read"))?);
+        pcm.extend_from_slice(&sample_bytes(&sample)?);
     }
     let range = bytes(samples.start - decoded.start)..bytes(samples.end - decoded.start);
     let selected = pcm.get(range).map(<[u8]>::to_vec);
@@ -131,10 +130,10 @@ pub(crate) fn encode(
     let mut file = File::open(input).map_err(|error| unreadable(&error))?;
     let encoder = Running::build(&pipeline::encode(task.kbps))?;
     let track = Arc::new(AacTrack::of_stringout(task, output));
-    track.attach(&encoder.sink(0)?, encoder.failure_slot());
+    track.attach(&encoder)?;
     let source = encoder.app_source()?;
-    let mut feed = || {
-        let mut left = task.samples();
+    let mut left = task.samples();
+    encoder.feed(vec![source.clone()], move || {
         while left > 0 {
             let count = left.min(SAMPLE_RATE.into());
             let mut pcm = vec![0; bytes(count)];
@@ -148,24 +147,13 @@ pub(crate) fn encode(
         // Completes the last frame, and flushes the encoder.
         let silence = usize::try_from((PRIMING_FRAMES + 3) * FRAME * 2).unwrap_or(0);
         push(&source, &vec![0.0; silence])
-    };
-    encoder.play()?;
-    let failure_slot = encoder.failure_slot();
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            if let Err(failure) = feed() {
-                let _ = failure_slot.set(failure);
-            }
-            let _ended = source.end_of_stream();
-        });
-        let result = encoder.run(|| {
-            progress(track.done.load(Ordering::Relaxed), task.aac_frames());
-            true
-        });
-        // After a failure, this unblocks the other thread.
-        drop(encoder);
-        result
     })?;
+    encoder.run(|| {
+        progress(track.done.load(Ordering::Relaxed), task.aac_frames());
+        true
+    })?;
+    drop(encoder);
+
     Ok(Manifest {
         frames: Some(FrameRange {
             start: 0,

@@ -10,7 +10,7 @@ use protocol::media::manifest::TrackKind;
 use protocol::worker::{AudioOutput, AudioTask, StringoutAudioTask};
 
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE};
-use crate::base::pipeline::{FailureSlot, internal};
+use crate::base::pipeline::{self, Running, internal, sample_bytes};
 use crate::encode::gop::SegmentGrid;
 use crate::source::original::is_arriving;
 use crate::write::cmaf::{Media, Sample};
@@ -104,18 +104,9 @@ impl AacTrack {
         }
     }
 
-    pub(super) fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
+    pub(super) fn attach(self: &Arc<Self>, encoder: &Running) -> Result<(), Failure> {
         let track = Arc::clone(self);
-        let callbacks = gst_app::AppSinkCallbacks::builder()
-            .new_sample(move |sink| {
-                let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                track
-                    .take(&sample)
-                    .map_err(|failure| failure_slot.set(failure))?;
-                Ok(gst::FlowSuccess::Ok)
-            })
-            .build();
-        sink.set_callbacks(callbacks);
+        encoder.on_sample(0, move |sample| track.take(&sample))
     }
 
     fn take(&self, sample: &gst::Sample) -> Result<(), Failure> {
@@ -159,14 +150,8 @@ impl AacTrack {
                 state.writer.list(&self.kind, CODEC)?;
             }
         }
-        let data = sample
-            .buffer()
-            .ok_or_else(|| internal("a sample has no buffer"))?
-            .map_readable()
-            .map_err(|error| internal(&error.to_string()))?
-            .to_vec();
         state.open.push(Sample {
-            data,
+            data: sample_bytes(sample)?.to_vec(),
             pts: frame * FRAME,
             sync: true,
         });
@@ -212,15 +197,6 @@ impl State {
 }
 
 pub(super) fn codec_data(sample: &gst::Sample) -> Result<Vec<u8>, Failure> {
-    let caps = sample
-        .caps()
-        .and_then(|caps| caps.structure(0))
-        .ok_or_else(|| internal("the encoder has no caps"))?;
-    let config = caps
-        .get::<gst::Buffer>("codec_data")
-        .map_err(|error| internal(&error.to_string()))?;
-    let config = config
-        .map_readable()
-        .map_err(|error| internal(&error.to_string()))?;
-    Ok(config.to_vec())
+    let config = sample.caps().and_then(pipeline::codec_data);
+    config.ok_or_else(|| internal("the AAC encoder has no configuration"))
 }

@@ -10,10 +10,14 @@ use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::{AudioTrack, Probe};
-use protocol::worker::AudioOutput;
 
 use super::audio::decoded_bits;
-use crate::base::pipeline::{Pipeline, Running, internal, stream_time, undecodable, wake};
+use crate::base::installed;
+use crate::base::pipeline::{
+    Pipeline, Running, factory_name, internal, on_buffer, segment_at, stream_time, undecodable,
+    wake,
+};
+use crate::decode::audio::decoder;
 use crate::decode::elements::is_audio_decodable;
 use crate::jobs::audio::pipeline;
 use crate::source::Input;
@@ -55,7 +59,7 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
             continue;
         }
         // The result must not depend on which node probes the file.
-        crate::base::installed::require(crate::decode::elements::track_decoder(&track)?)?;
+        installed::require(&decoder(&track.codec, track.channels)?)?;
         let indexed = indexed.get(usize::from(position)).cloned().flatten();
         let is_pcm = track.codec.starts_with("pcm") || track.codec == AudioTrack::ISO_PCM;
         // PCM needs no decoder, and all tracks of an MXF file start together.
@@ -117,7 +121,7 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
 /// Decodes a track until it passes or ends; `None` if the node is unable to.
 fn decode_start(input: Input<'_>, position: u16, track: &AudioTrack) -> Option<Trial> {
     let positions = [position];
-    let description = decoder(input.probe, position)?;
+    let description = pipeline::decode(input.probe, &positions).ok()?;
     // A demuxer would read ahead into parts of the file that are not here yet.
     if is_uploading()
         && let Ok(Some(reader)) = AudioReader::of(input, &positions)
@@ -139,7 +143,8 @@ fn has_damage(input: Input<'_>, position: u16, track: &AudioTrack, extent: &Rang
     }
     let positions = [position];
     let reader = AudioReader::of(input, &positions).ok().flatten();
-    let Some((reader, description)) = reader.zip(decoder(input.probe, position)) else {
+    let Some((reader, description)) = reader.zip(pipeline::decode(input.probe, &positions).ok())
+    else {
         return false;
     };
     let step = extent.end.saturating_sub(extent.start) / EXCERPTS;
@@ -152,24 +157,11 @@ fn has_damage(input: Input<'_>, position: u16, track: &AudioTrack, extent: &Rang
     })
 }
 
-/// The pipeline that decodes the track at `position`.
-fn decoder(probe: &Probe, position: u16) -> Option<Pipeline> {
-    let output = AudioOutput {
-        tracks: vec![position],
-        ..AudioOutput::default()
-    };
-    pipeline::decode(probe, &[output]).ok()
-}
-
 /// The caps that enter the last `audioconvert` before `sink`.
 fn decoder_caps(sink: &gst_app::AppSink) -> Option<gst::Caps> {
     let upstream = |element: &gst::Element| element.static_pad("sink")?.peer()?.parent_element();
-    let converter =
-        std::iter::successors(upstream(sink.upcast_ref()), upstream).find(|element| {
-            element
-                .factory()
-                .is_some_and(|it| it.name() == "audioconvert")
-        })?;
+    let mut elements = std::iter::successors(upstream(sink.upcast_ref()), upstream);
+    let converter = elements.find(|element| factory_name(element) == "audioconvert")?;
     converter.static_pad("sink")?.current_caps()
 }
 
@@ -187,27 +179,26 @@ impl Trial {
         track: &AudioTrack,
     ) -> Result<Self, Failure> {
         let trial = Arc::new(Mutex::new(Self::default()));
-        let entry = running.element(&Pipeline::entry(0))?.static_pad("sink");
-        let (entry, clock) = entry
-            .zip(clocks.into_iter().next())
-            .ok_or_else(|| internal("an audio track has no entry or no clock"))?;
+        let clock = clocks.into_iter().next();
+        let clock = clock.ok_or_else(|| internal("an audio track has no clock"))?;
         let at_entry = Arc::clone(&trial);
-        entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-            // Headers have no timestamp.
-            if let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) {
-                let mut trial = at_entry.lock();
-                trial.packets += 1;
-                let duration = info.buffer().and_then(|buffer| buffer.duration());
-                let duration_ns = duration.map_or(0, gst::ClockTime::nseconds);
-                trial.coded_ns = trial.coded_ns.saturating_add(duration_ns);
-                trial.start_ns = trial.start_ns.or_else(|| {
-                    let event = pad.sticky_event::<gst::event::Segment>(0)?;
-                    let ns = stream_time(event.segment().downcast_ref()?, Some(pts))?;
-                    Some(clock.extent(ns..ns + 1)?.start)
-                });
-            }
-            gst::PadProbeReturn::Ok
-        });
+        on_buffer(
+            &running.pad(&Pipeline::entry(0), "sink")?,
+            move |pad, buffer| {
+                // Headers have no timestamp.
+                if let Some(pts) = buffer.pts() {
+                    let mut trial = at_entry.lock();
+                    trial.packets += 1;
+                    let duration_ns = buffer.duration().map_or(0, gst::ClockTime::nseconds);
+                    trial.coded_ns = trial.coded_ns.saturating_add(duration_ns);
+                    trial.start_ns = trial.start_ns.or_else(|| {
+                        let ns = stream_time(&segment_at(pad)?, Some(pts))?;
+                        Some(clock.extent(ns..ns + 1)?.start)
+                    });
+                }
+            },
+        );
+
         let (at_sink, facts) = (Arc::clone(&trial), track.clone());
         let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;

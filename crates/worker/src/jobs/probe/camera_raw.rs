@@ -15,9 +15,9 @@ use protocol::media::timecode::Timecode;
 
 use super::first_frame;
 use super::video_format;
-use crate::base::cpu_wait::Timeout;
-use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::pipeline::{Pipeline, Running, app_sink, chain, element, internal};
 use crate::decode::colour::Signals;
+use crate::source::all_keyframes;
 use crate::source::camera_raw::{self, VIDEO_TRACK};
 use crate::source::check::{Refusal, check_dimensions, check_time};
 
@@ -90,7 +90,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             audio_choice: Some(AudioChoice::default()),
             parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
-            keyframes: Keyframes::of(keyframes(frames), frames),
+            keyframes: Keyframes::of(all_keyframes(frames), frames),
             recording: Recording {
                 camera: text("camera"),
                 ..Recording::default()
@@ -109,11 +109,6 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
     };
     video_format::set_colour(&mut probe.video, signals);
     Ok(probe)
-}
-
-/// Lists all frames, because every camera raw frame is a keyframe.
-pub(crate) fn keyframes(frames: u64) -> Vec<u32> {
-    (0..u32::try_from(frames).unwrap_or(u32::MAX)).collect()
 }
 
 fn probe_audio_track(
@@ -147,20 +142,13 @@ fn probe_audio_track(
 
 /// The first buffer of a track, with its caps.
 fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
-    let text = format!(
-        "queue name={} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
-        Pipeline::ENTRY,
-        Pipeline::sink(0),
-    );
-    let running = Running::with_source(&Pipeline { text }, source, Pipeline::ENTRY)?;
-    let sink = running.sink(0)?;
+    let description = chain![
+        element("queue").named(Pipeline::ENTRY),
+        app_sink(0, 1).set("wait-on-eos", false),
+    ];
+    let running = Running::with_source(&description, source)?;
     running.play()?;
-    let mut timeout = Timeout::after(TIMEOUT);
-    while !timeout.has_expired() && !sink.is_eos() {
-        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
-            return Ok(sample);
-        }
-        running.poll_bus()?;
-    }
-    Err(Refusal::NoFrames.with_detail("the camera raw decoder produced no frames"))
+
+    let sample = running.next_sample(0, TIMEOUT)?;
+    sample.ok_or_else(|| Refusal::NoFrames.with_detail("the camera raw decoder produced no frames"))
 }

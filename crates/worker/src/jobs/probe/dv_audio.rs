@@ -10,11 +10,10 @@ use protocol::failure::Failure;
 use super::headers::Headers;
 use super::notices::Notices;
 use super::scan::{Kind, Scan};
+use crate::source::formats::DV_AUDIO_FIELD;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 
-/// The field that marks the caps of these tracks.
-pub(super) const CAPS_FIELD: &str = "in-dv-frames";
 /// Number of evenly spaced frames that are inspected in a MOV file, which is not scanned in full.
 const INDEXED_CHECKS: usize = 32;
 
@@ -86,9 +85,9 @@ pub(super) fn add_tracks(
         ("dv", _) if !audio.has_12_bits => {}
         ("dv", _) | ("avi", 0) => {
             // The checks of the audio need it, and must not depend on which node probes the file.
-            crate::base::installed::require("dvdemux")?;
+            crate::base::installed::require(&"dvdemux".into())?;
             let caps = format!(
-                "audio/x-raw,format=S16LE,layout=interleaved,rate={rate},channels=2,{CAPS_FIELD}=true"
+                "audio/x-raw,format=S16LE,layout=interleaved,rate={rate},channels=2,{DV_AUDIO_FIELD}=true"
             );
             let pairs = 1 + usize::from(audio.has_second_signal);
             scan.streams.retain(|stream| stream.kind != Kind::Audio);

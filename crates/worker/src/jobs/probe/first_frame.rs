@@ -15,15 +15,17 @@ use protocol::media::probe::Colour;
 
 use super::profile;
 use super::video_format::colour_of_caps;
-use crate::base::cpu_wait::Timeout;
 use crate::base::parser_log;
-use crate::base::pipeline::{Pipeline, Running, Selection, internal};
+use crate::base::pipeline::{Pipeline, Running, app_sink, chain, codec_data, internal, on_buffer};
 use crate::decode::conform::alpha::is_all_zero;
-use crate::decode::elements::{entry, single_frame_decoder, source};
-use crate::decode::pixel_format::{Model, PixelFormat, upstream_pad, with_openjpeg};
+use crate::decode::decoder_check::DecoderCheck;
+use crate::decode::elements::single_frame_decoder;
+use crate::decode::pixel_format::{Model, PixelFormat, upstream_pad};
 use crate::source::check::Refusal;
 use crate::source::codec::VideoCodec;
+use crate::source::demux::{self, Selection};
 use crate::source::formats::Container;
+use crate::source::programme::{self, Extent};
 use crate::source::sample_reader::SampleFeed;
 
 /// Format of the first frame, as reported by the decoder.
@@ -70,17 +72,13 @@ pub(super) fn first_frame(
     feed: &dyn Fn() -> Option<Result<SampleFeed, Failure>>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
     let decoding = Decoding::new(path, container, codec, feed().transpose()?)?;
-    let entry = decoding.running.element(Pipeline::ENTRY)?.static_pad("src");
-    let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
+    let entry = decoding.running.pad(Pipeline::ENTRY, "src")?;
     let coded = Arc::new(Mutex::new(CodedStart::default()));
     let in_probe = Arc::clone(&coded);
-    entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+    on_buffer(&entry, move |pad, buffer| {
         let mut coded = in_probe.lock();
-        if let Some(buffer) = info.buffer() {
-            coded.add(pad, buffer);
-            coded.find_headers(codec.name, buffer);
-        }
-        gst::PadProbeReturn::Ok
+        coded.add(pad, buffer);
+        coded.find_headers(codec.name, buffer);
     });
     check_format(&decoding, codec, Arc::clone(&coded))?;
     let sample = decoding.play().and_then(|()| decoding.next_frame());
@@ -88,7 +86,7 @@ pub(super) fn first_frame(
     let coded_format = coded.lock().format;
     if let Some(format) = coded_format.filter(|format| !can_decode(codec, *format)) {
         if codec.name == "jpeg2000" && matches!(format.model, Model::Rgb | Model::Xyz) {
-            return first_frame(path, container, with_openjpeg(codec), feed);
+            return first_frame(path, container, codec.with_openjpeg(), feed);
         }
         let recovery = codec.for_recovery(container.name);
         if recovery.is_some_and(|other| can_decode(other, format)) {
@@ -216,10 +214,7 @@ impl CodedStart {
         // The bindings have no type for this meta.
         let mut metas = buffer.iter_meta::<gst::Meta>();
         self.has_alpha_stream = metas.any(|it| it.api().name() == "GstVideoCodecAlphaMetaAPI");
-        self.record = pad.current_caps().and_then(|caps| {
-            let record = caps.structure(0)?.get::<gst::Buffer>("codec_data").ok()?;
-            Some(record.into_mapped_buffer_readable().ok()?.to_vec())
-        });
+        self.record = pad.current_caps().and_then(|caps| codec_data(&caps));
     }
 }
 
@@ -236,23 +231,21 @@ impl Decoding {
         codec: VideoCodec,
         feed: Option<SampleFeed>,
     ) -> Result<Self, Failure> {
-        let text = format!(
-            "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
-            entry(),
+        let description = chain![
             single_frame_decoder(codec),
-            Pipeline::sink(0),
-        );
+            app_sink(0, 1).set("wait-on-eos", false)
+        ];
         let running = if let Some(feed) = feed {
-            Running::with_feed(&Pipeline { text }, feed)?
+            let (running, frames) = feed.open(&description)?;
+            DecoderCheck::install(&running, frames)?;
+            running
         } else {
-            let text = format!("{} {text}", source(container.name)?);
-            let path = path
-                .to_str()
-                .ok_or_else(|| internal("the path is not valid UTF-8"))?;
-            let codec = codec.name.to_owned();
-            let selection = Selection::Video { codec };
-            Running::with_demuxer(&Pipeline { text }, path, selection, Vec::new())?
-                .with_stable_programme(path, crate::source::programme::Extent::Start)?
+            let selection = Selection::Video {
+                codec: codec.name.to_owned(),
+            };
+            let running = demux::open(&description, path, container.name, selection, Vec::new())?;
+            programme::stabilise(&running, path, Extent::Start)?;
+            running
         };
         let sink = running.sink(0)?;
         Ok(Self { running, sink })
@@ -263,28 +256,23 @@ impl Decoding {
     }
 
     pub(super) fn next_frame(&self) -> Result<gst::Sample, String> {
-        let mut timeout = Timeout::after(TIMEOUT);
-        loop {
-            // Most frames arrive within this time. A frame doesn't end the wait for the bus below.
-            if let Some(sample) = self
+        let next = self
+            .running
+            .next_sample(0, TIMEOUT)
+            .and_then(|sample| match sample {
+                Some(_) => Ok(sample),
+                None => self.running.drain_bus().map(|()| None),
+            });
+
+        match next {
+            Ok(Some(sample)) => Ok(sample),
+            Ok(None) if self.sink.is_eos() => Err("the stream ended without a frame".to_owned()),
+            Ok(None) => Err("no frame was decoded in time".to_owned()),
+            // A demuxer reads ahead, and can reach damage before the first frame is decoded.
+            Err(failure) => self
                 .sink
-                .try_pull_sample(gst::ClockTime::from_mseconds(200))
-            {
-                return Ok(sample);
-            }
-            if let Err(failure) = self.running.poll_bus() {
-                // A demuxer reads ahead, and can reach damage before the first frame is decoded.
-                return self
-                    .sink
-                    .try_pull_sample(DRAIN_TIMEOUT)
-                    .ok_or(failure.detail);
-            }
-            if self.sink.is_eos() {
-                return Err("the stream ended without a frame".to_owned());
-            }
-            if timeout.has_expired() {
-                return Err("no frame was decoded in time".to_owned());
-            }
+                .try_pull_sample(DRAIN_TIMEOUT)
+                .ok_or(failure.detail),
         }
     }
 }

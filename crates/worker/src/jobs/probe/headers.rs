@@ -22,9 +22,9 @@ use super::scan::{self, Depth, Kind, Scan, Stream};
 use super::seeking::{DISAGREEMENT, Located};
 use super::{recording, typefind};
 use crate::base::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
+use crate::source::audio::mp3_patches;
 use crate::source::check::Refusal;
 use crate::source::formats::Container;
-use crate::source::mp3_patches;
 use crate::source::original::Original;
 
 /// The metadata that our own parsers read before GStreamer opens the file.
@@ -106,7 +106,7 @@ impl Headers {
         {
             // The checks of the audio need it, and must not depend on which node probes the file.
             if !dv.audio.is_empty() {
-                crate::base::installed::require(headers.container.demuxer)?;
+                crate::base::installed::require(&headers.container.demuxer.into())?;
             }
             (headers.atom, headers.dv_audio_tracks) = (Some(dv.video), dv.audio.len());
         }

@@ -7,7 +7,7 @@ mod audio;
 mod audio_check;
 mod audio_file;
 mod audio_roles;
-pub(crate) mod camera_raw;
+mod camera_raw;
 mod dv_audio;
 mod first_frame;
 mod headers;
@@ -30,7 +30,6 @@ mod web;
 
 use std::path::Path;
 
-use container::mp4::demux_patch::Patch;
 use container::mp4::random_access::FrameIndex;
 use container::mxf;
 use container::timing::Timing;
@@ -43,19 +42,19 @@ use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::worker::Request;
 
-use self::codec::{Container, codec_id, display_name};
 use self::first_frame::first_frame;
 use self::headers::Headers;
 use self::index::Index;
 use self::notices::Notices;
-use self::scan::{Depth, Kind, Scan, Stream};
+use self::scan::{Kind, Scan, Stream};
 use self::seeking::Located;
 use self::timeline::Timeline;
 use self::tracks::Tracks;
-use crate::decode::conform::split::with_field_images;
+use crate::decode::elements::with_parser;
 use crate::source::camera_raw as raw_source;
 use crate::source::check::{Refusal, check_dimensions, check_tracks};
 use crate::source::codec::VideoCodec;
+use crate::source::formats::{codec_id, display_name};
 use crate::source::sample_reader::{SampleFeed, add_record};
 
 /// Codecs whose decoders can start at any keyframe.
@@ -201,7 +200,7 @@ fn video_track(
     let (container, index, mxf) = (headers.container, &headers.index, &headers.mxf);
     let (stream, mut codec) = select_video(scan, index.as_ref())?;
     if stream.has_field_images() {
-        codec = with_field_images(codec);
+        codec = codec.with_field_images();
     }
     let (timing, frames, duration_ns) = (timeline.timing, timeline.frames, timeline.duration_ns);
     let access = timeline.access.as_ref();
@@ -402,7 +401,7 @@ fn select_video<'a>(
         return Err(Refusal::UnsupportedCodec { name }.with_detail(detail));
     }
     if let Some(codec) = stream.codec {
-        crate::base::installed::require(&codec.elements(1))?;
+        crate::base::installed::require(&with_parser(codec, 1))?;
         return Ok((stream, codec));
     }
     let caps = stream.caps.structure(0);
@@ -423,33 +422,6 @@ fn main_video_stream<'a>(scan: &'a Scan, index: Option<&Index>) -> Option<&'a St
     indexed
         .or_else(|| candidates().next())
         .or_else(|| videos().next())
-}
-
-/// The caps of the first video track that `demuxer` exposes when it reads the file at `path` with
-/// `patches`.
-pub(crate) fn track_caps(
-    path: &Path,
-    demuxer: &'static str,
-    patches: Vec<Patch>,
-) -> Result<Option<gst::Caps>, Failure> {
-    let name = if demuxer == "qtdemux" { "mp4" } else { "mkv" };
-    let container = Container { name, demuxer };
-    let scan = scan::scan(path, container, Depth::Headers, patches)?;
-    let video = scan.of_kind(Kind::Video).next();
-    Ok(video.map(|stream| stream.caps.clone()))
-}
-
-/// The ids and caps of the audio tracks of an MP4 or MOV file that is read with `patches`.
-pub(crate) fn audio_caps(
-    path: &Path,
-    patches: Vec<Patch>,
-) -> Result<Vec<(u32, gst::Caps)>, Failure> {
-    let (name, demuxer) = ("mp4", "qtdemux");
-    let scan = scan::scan(path, Container { name, demuxer }, Depth::Headers, patches)?;
-    let streams = scan.of_kind(Kind::Audio);
-    Ok(streams
-        .filter_map(|stream| Some((stream.track?, stream.caps.clone())))
-        .collect())
 }
 
 #[cfg(test)]

@@ -15,10 +15,10 @@ use serde_json::{Value, json};
 
 use super::scan::{self, Depth, Scan, Stream};
 use super::typefind;
-use crate::base::pipeline::read_index;
 use crate::source::camera_raw;
 use crate::source::check::Refusal;
 use crate::source::original::Original;
+use crate::source::read_index;
 
 /// Version of this JSON format.
 const FORMAT: u32 = 1;

@@ -16,21 +16,26 @@ use container::mp4::samples::MAX_FRAMES;
 use container::timing::Timing;
 use gst::prelude::*;
 use parking_lot::Mutex;
-use protocol::failure::{Failure, FailureCode};
+use protocol::failure::Failure;
 
 use super::dv_audio::DvAudio;
 use super::stream_start::StreamStart;
 use super::video_format::size;
 use crate::base::cpu_wait::Timeout;
-use crate::base::pipeline::{patch, stream_time, track_id, track_number, wake};
+use crate::base::installed;
+use crate::base::pipeline::{
+    Element, Pipeline, Running, caps, caps_of, chain, element, filter_buffers, internal, on_buffer,
+    segment_at, stream_time, wake,
+};
 use crate::jobs::subtitles::text_format;
+use crate::source::audio::prepare_parser;
 use crate::source::avi_clock::AviClock;
 use crate::source::check::{MAX_TRACKS, Refusal};
 use crate::source::codec::VideoCodec;
+use crate::source::demux::{self, track_id, track_number};
 use crate::source::demuxed_video::{complete_start_codes, mpeg4_counter};
 use crate::source::formats::{Container, audio_parser, s302m_caps};
 use crate::source::matroska_time;
-use crate::source::original::set_location;
 use crate::source::programme;
 use crate::source::sample_reader::{header_parser, nal_length_bytes};
 
@@ -201,30 +206,20 @@ pub(super) fn scan(
     depth: Depth,
     patches: Vec<Patch>,
 ) -> Result<Scan, Failure> {
-    let pipeline = Running(gst::Pipeline::new());
-    crate::decode::audio::adts::allow_config_elements(&pipeline.0);
-    crate::decode::audio::flac::prepare(&pipeline.0);
+    let running = Running::build(&demux::describe(path, container.name, patches)?)?;
+    let (pipeline, demuxer) = (&running.pipeline, running.element(Pipeline::DEMUX)?);
     let shared = Shared::default();
-    let source = make(crate::source::span::source::element_for(path))?;
-    set_location(&source, path)?;
-    let demuxer = make(container.demuxer)?;
     if matches!(container.name, "flv" | "ps" | "ts") && depth == Depth::Everything {
         let extent = programme::Extent::Whole;
-        shared.lock().is_rewritten = programme::stabilise(&source, &demuxer, path, extent)?;
+        shared.lock().is_rewritten = programme::stabilise(&running, path, extent)?;
     }
-    patch(&source, patches)?;
-    pipeline
-        .0
-        .add_many([&source, &demuxer])
-        .and_then(|()| source.link(&demuxer))
-        .map_err(internal)?;
 
     if let Some(pad) = demuxer.static_pad("src") {
-        attach(&pipeline.0, &pad, &shared, container, depth);
+        attach(pipeline, &pad, &shared, container, depth);
         shared.lock().complete = true;
     }
     // Use a weak reference to avoid a cycle, because the pipeline owns the closures.
-    let weak = pipeline.0.downgrade();
+    let weak = pipeline.downgrade();
     let on_pad = shared.clone();
     demuxer.connect_pad_added(move |_, pad| {
         if let Some(pipeline) = weak.upgrade() {
@@ -233,7 +228,6 @@ pub(super) fn scan(
     });
     let on_complete = shared.clone();
     let bus = pipeline
-        .0
         .bus()
         .ok_or_else(|| internal("the pipeline has no bus"))?;
     watch_damage(&bus, &shared);
@@ -242,7 +236,7 @@ pub(super) fn scan(
         wake(demuxer);
     });
     // Ignore the result, because an error also arrives as a bus message with more details.
-    let _started = pipeline.0.set_state(gst::State::Playing);
+    let _started = pipeline.set_state(gst::State::Playing);
 
     let (mut moved, mut timeout) = (0, Timeout::after(STALL_TIMEOUT));
     loop {
@@ -286,7 +280,7 @@ pub(super) fn scan(
         }
     }
     let stated = demuxer.query_duration::<gst::ClockTime>();
-    drop(pipeline);
+    drop(running);
     let mut scan = std::mem::take(&mut *shared.lock());
     if let Some(end) = stated.filter(|_| container.demuxer == "matroskademux") {
         scan.count_last_blocks(end.nseconds());
@@ -328,33 +322,6 @@ pub(super) fn check_readable(error: &gst::message::Error) -> Result<(), Failure>
     Ok(())
 }
 
-/// Pipeline that is stopped when dropped.
-struct Running(gst::Pipeline);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _stopped = self.0.set_state(gst::State::Null);
-    }
-}
-
-pub(super) fn make(element: &str) -> Result<gst::Element, Failure> {
-    crate::base::installed::require(element)?;
-    if element.contains(' ') {
-        return gst::parse::launch(element).map_err(internal);
-    }
-    gst::ElementFactory::make(element).build().map_err(internal)
-}
-
-/// An error in our code or the installation, rather than in the file.
-pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
-    Failure::new(
-        protocol::failure::FailureClass::Internal,
-        FailureCode::Internal,
-        "GStreamer is not working correctly on this node. Ask an administrator to check the node's log.",
-        error.to_string(),
-    )
-}
-
 /// Chooses how to count the frames of a stream. If the demuxer outputs one frame per buffer, the
 /// stream needs parsing only for codecs with hidden frames.
 fn counter(codec: Option<VideoCodec>, caps: &gst::Caps, container: Container) -> Counter {
@@ -375,15 +342,13 @@ fn attach(
     container: Container,
     depth: Depth,
 ) {
-    let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
-    let name = caps.structure(0).map(|s| s.name().to_string());
-    let name = name.unwrap_or_default();
-    let kind = if name.starts_with("audio/") {
-        Kind::Audio
-    } else if name.starts_with("video/")
-        || name.starts_with("image/")
-        || name == "application/x-cenc"
+    let caps = caps_of(pad);
+    let kind = if caps
+        .structure(0)
+        .is_some_and(|it| it.name().starts_with("audio/"))
     {
+        Kind::Audio
+    } else if demux::is_video(&caps) {
         Kind::Video
     } else if text_format(&caps).is_some() {
         Kind::Text
@@ -413,17 +378,15 @@ fn attach(
         return;
     }
     let parser = match (kind, depth) {
-        (Kind::Video, _) => codec
-            .map(|codec| codec.parser)
-            .filter(|name| !name.is_empty()),
+        (Kind::Video, _) => codec.and_then(VideoCodec::input_element),
         (Kind::Audio, _) if depth != Depth::Headers || has_format_in_frames(&caps) => {
             let is_unreliable = container.demuxer == "qtdemux" && has_format_in_frames(&caps);
-            audio_parser(&caps, is_unreliable || container.demuxer == "parsebin")
+            let parser = audio_parser(&caps, is_unreliable || container.demuxer == "parsebin");
+            parser.map(|name| element(name).with_workaround(prepare_parser))
         }
         _ => None,
     };
-    let sink = link_sink(pipeline, pad, parser, codec);
-    let Some(sink) = sink.and_then(|sink| sink.static_pad("sink")) else {
+    let Some(sink) = link_sink(pipeline, pad, parser, codec) else {
         return;
     };
     if let Some(codec) = codec {
@@ -473,22 +436,20 @@ fn watch_start(pad: &gst::Pad, shared: &Shared, index: usize) {
 /// Discards the empty essence elements that leave `pad`. In MXF, they stand for dropped frames.
 fn skip_empty_frames(pad: &gst::Pad, shared: &Shared, index: usize) {
     let shared = shared.clone();
-    pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if info.buffer().is_none_or(|buffer| buffer.size() > 0) {
-            return gst::PadProbeReturn::Ok;
-        }
-        if let Some(stream) = shared.lock().streams.get_mut(index) {
+    filter_buffers(pad, move |_, buffer| {
+        if buffer.size() == 0
+            && let Some(stream) = shared.lock().streams.get_mut(index)
+        {
             stream.has_empty_frames = true;
         }
-        gst::PadProbeReturn::Handled
+        buffer.size() > 0
     });
 }
 
 /// The segment that has left the demuxer's `pad`. The pad itself keeps the event as it was before
 /// [`matroska_time::correct`].
 fn segment_of(pad: &gst::Pad) -> Option<gst::FormattedSegment<gst::ClockTime>> {
-    let event = pad.peer()?.sticky_event::<gst::event::Segment>(0)?;
-    event.segment().downcast_ref::<gst::ClockTime>().cloned()
+    segment_at(&pad.peer()?)
 }
 
 /// Counts the frames of stream `index` on their way from the demuxer's `pad` to `sink`.
@@ -527,16 +488,14 @@ fn watch_frames(
         gst::PadProbeReturn::Ok
     });
     let shared_scan = shared.clone();
-    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+    on_buffer(pad, move |pad, buffer| {
         if let Some(stream) = shared_scan.lock().streams.get_mut(index)
             && has_frames(stream)
-            && let Some(buffer) = info.buffer()
         {
             // A parser passes a new segment on only with its next frame.
             stream.segment = segment_of(pad);
             stream.buffer(buffer, pad);
         }
-        gst::PadProbeReturn::Ok
     });
 }
 
@@ -555,45 +514,36 @@ fn pid(pad: &gst::Pad) -> Option<u32> {
     u32::from_str_radix(pad.name().rsplit('_').next()?, 16).ok()
 }
 
-/// Links `pad` through `parser` to a sink that consumes buffers at once.
+/// Links `pad` through `parser` to a sink that consumes buffers at once, and returns the sink's pad.
 fn link_sink(
     pipeline: &gst::Pipeline,
     pad: &gst::Pad,
-    parser: Option<&str>,
+    parser: Option<Element>,
     codec: Option<VideoCodec>,
-) -> Option<gst::Element> {
-    let sink = gst::ElementFactory::make("fakesink")
-        .property("sync", false)
-        .property("async", false)
-        .property("enable-last-sample", false)
-        .build()
-        .ok()?;
-    let mut elements = Vec::new();
-    if let Some(parser) = parser.and_then(|name| make(name).ok()) {
-        elements.push(parser);
-        if codec.is_some_and(|codec| codec.name == "vp9") {
-            // With alpha in the stream, vp9parse 1.22 loops forever if any caps are accepted.
-            let caps = gst::Caps::builder("video/x-vp9").field("alignment", "super-frame");
-            let filter = gst::ElementFactory::make("capsfilter").property("caps", caps.build());
-            elements.push(filter.build().ok()?);
-        }
-        if codec.is_some_and(|codec| codec.name == "h264") {
-            let caps = gst::Caps::builder("video/x-h264")
-                .field("stream-format", "byte-stream")
-                .field("alignment", "au")
-                .build();
-            let filter = gst::ElementFactory::make("capsfilter").property("caps", caps);
-            elements.push(filter.build().ok()?);
-        }
-    }
-    elements.push(sink.clone());
-    pipeline.add_many(&elements).ok()?;
-    gst::Element::link_many(&elements).ok()?;
+) -> Option<gst::Pad> {
+    let format = match codec.map(|codec| codec.name) {
+        // With alpha in the stream, vp9parse 1.22 loops forever if any caps are accepted.
+        Some("vp9") => Some(caps("video/x-vp9").with("alignment", "super-frame")),
+        Some("h264") => Some(
+            caps("video/x-h264")
+                .with("stream-format", "byte-stream")
+                .with("alignment", "au"),
+        ),
+        _ => None,
+    };
+    let parser = parser.filter(|parser| installed::has(&parser.factory));
+    let sink = element("fakesink")
+        .set("sync", false)
+        .set("async", false)
+        .set("enable-last-sample", false);
+
+    let description = chain![parser.map(|parser| chain![parser, format]), sink];
+    let elements = description.build_in(pipeline).ok()?;
     for element in elements.iter().rev() {
         element.sync_state_with_parent().ok()?;
     }
     pad.link(&elements.first()?.static_pad("sink")?).ok()?;
-    Some(sink)
+    elements.last()?.static_pad("sink")
 }
 
 impl Stream {

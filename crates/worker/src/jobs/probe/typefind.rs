@@ -8,11 +8,13 @@ use container::programme::packets::after_id3;
 use gst::prelude::*;
 use protocol::failure::Failure;
 
-use super::scan::{check_readable, make};
+use super::scan::check_readable;
 use crate::base::cpu_wait::Timeout;
+use crate::base::pipeline::{Running, chain, element};
 use crate::source::check::{Magic, Refusal};
 use crate::source::formats::Container;
-use crate::source::original::{Original, set_location};
+use crate::source::original::Original;
+use crate::source::span::source;
 
 /// Time limit for type detection. It is long enough for any disk, because typefind reads only a few
 /// hundred kilobytes.
@@ -31,10 +33,7 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
     }
     if head.starts_with(b"ID3") && Magic::of(after_id3(&head)) == Some(Magic::TransportStream) {
         // typefind would report only the tag. tsdemux skips it.
-        return Ok(Container {
-            name: "ts",
-            demuxer: "tsdemux",
-        });
+        return Ok(Container::named("ts")?);
     }
     if magic == Some(Magic::Pcm) {
         // The worker has its own reader for these formats.
@@ -43,17 +42,11 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
         } else {
             "wav"
         };
-        return Ok(Container {
-            name,
-            demuxer: "wavparse",
-        });
+        return Ok(Container::named(name)?);
     }
     if magic == Some(Magic::Mp4) && !is_whole {
         // Skip typefind: it also reads the end of the file, which may be uploaded much later.
-        return Ok(Container {
-            name: "mp4",
-            demuxer: "qtdemux",
-        });
+        return Ok(Container::named("mp4")?);
     }
     let Some(caps) = typefind(path)? else {
         return Err(unrecognised(magic));
@@ -130,15 +123,10 @@ fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
 
 /// Runs only GStreamer's type finders, without a demuxer.
 fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
-    let pipeline = gst::Pipeline::new();
-    let source = make(crate::source::span::source::element_for(path))?;
-    set_location(&source, path)?;
-    let typefind = make("typefind")?;
-    let sink = make("fakesink")?;
-    pipeline
-        .add_many([&source, &typefind, &sink])
-        .and_then(|()| gst::Element::link_many([&source, &typefind, &sink]))
-        .map_err(super::scan::internal)?;
+    let typefind = element("typefind").named("typefind");
+    let running = Running::build(&chain![source::file(path), typefind, "fakesink"])?;
+    let (pipeline, typefind) = (&running.pipeline, running.element("typefind")?);
+
     let _started = pipeline.set_state(gst::State::Paused);
     let mut timeout = Timeout::after(TIMEOUT);
     let bus = pipeline.bus();
@@ -151,7 +139,6 @@ fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
             .and_then(|bus| bus.timed_pop_filtered(wait, &kinds));
     }
     let caps = typefind.property::<Option<gst::Caps>>("caps");
-    let _stopped = pipeline.set_state(gst::State::Null);
     if let Some(gst::MessageView::Error(error)) = message.as_deref().map(gst::MessageRef::view) {
         check_readable(error)?;
     }

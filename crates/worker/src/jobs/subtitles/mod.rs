@@ -3,7 +3,6 @@
 //! A damaged track yields fewer cues but never fails the video. All readable cues are shown.
 
 pub(crate) mod caption_tracks;
-pub mod pipeline;
 pub mod text;
 
 use std::io::{self, Read as _};
@@ -24,12 +23,12 @@ use protocol::worker::SubtitlesTask;
 use self::caption_tracks::{CaptionTrack, Extent};
 use self::text::{Cue, TextFormat};
 use crate::base::parser_log;
-use crate::base::pipeline::{Pipeline, Running, internal, read_index, sample_time, track_number};
-use crate::jobs::audio;
+use crate::base::pipeline::{Pipeline, Running, caps_of, internal, sample_time};
 use crate::log;
-use crate::source::Input;
+use crate::source::demux::{self, track_number};
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
+use crate::source::{Input, read_index};
 use crate::write::output::Output;
 
 /// Maximum number of cues in a track; a feature-length movie has about two thousand.
@@ -132,7 +131,7 @@ pub(crate) fn run(
 /// The time in the subtitle tracks at which the first frame is shown.
 fn origin(input: &str, probe: &Probe) -> Result<i64, Failure> {
     if probe.container != "mxf" {
-        return audio::origin(Input::new(input, probe));
+        return Input::new(input, probe).origin_ns();
     }
 
     // mxfdemux delays video with B-frames, so its start time is only an upper bound.
@@ -227,10 +226,8 @@ fn read_with_demuxer(
     origin_ns: i64,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Vec<SharedCues>, Failure> {
-    let running = Running::build(&pipeline::demux(&task.probe)?)?;
-    running
-        .element(Pipeline::SOURCE)?
-        .set_property("location", input);
+    let description = demux::describe(input.as_ref(), &task.probe.container, Vec::new())?;
+    let running = Running::build(&description)?;
     let demux = running.element(Pipeline::DEMUX)?;
     let all_cues: Vec<SharedCues> = task
         .probe
@@ -245,7 +242,7 @@ fn read_with_demuxer(
     let bytes = Arc::new(AtomicU64::new(0));
     let counted = Arc::clone(&count);
     demux.connect_pad_added(move |demux, pad| {
-        let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
+        let caps = caps_of(pad);
         let source = track_number(pad)
             .filter(|_| pad.name().starts_with("subtitle_"))
             .map(|track| SubtitleSource { track, channel: 0 });

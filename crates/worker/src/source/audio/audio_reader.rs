@@ -1,7 +1,6 @@
 //! Feeds audio decoders a part of their tracks, starting at an exactly known sample.
 
 use std::ops::Range;
-use std::path::Path;
 
 use container::audio_clock::AudioClock;
 use container::mp4::audio_packets::{Packet, Packets};
@@ -11,15 +10,16 @@ use container::mp4::movie::{Kind, Track};
 use container::seek::ts;
 use protocol::failure::Failure;
 
+use super::{SAMPLE_RATE, set_little_endian};
 use crate::base::parser_log::{AUDIO_FROM_START, IGNORED, OrFallBack as _};
-use crate::base::pipeline::{FailureSlot, Pipeline, Running, caps_of_iso_pcm, internal};
-use crate::jobs::audio::pipeline::SAMPLE_RATE;
-use crate::jobs::probe;
+use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::source::Input;
 use crate::source::audio::pcm_reader::PcmFeed;
+use crate::source::demux::{self, caps_of_iso_pcm};
+use crate::source::index::video_start;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 use crate::source::window::{self, Seekable};
-use crate::source::{Input, set_little_endian, video_start};
 
 /// Maximum number of bytes queued for each track.
 const QUEUE_BYTES: u64 = 1 << 20;
@@ -45,14 +45,6 @@ enum Source<'a> {
     Indexed(Vec<IndexedTrack>),
     /// An MXF file or a transport stream.
     Seekable(Seekable<'a>),
-}
-
-/// Reads the packets of several tracks, once started.
-#[derive(Debug)]
-pub(crate) struct PacketFeed {
-    bytes: Bytes,
-    queue: Vec<QueuedPacket>,
-    sources: Vec<gst_app::AppSrc>,
 }
 
 /// What the offsets of packets refer to.
@@ -113,11 +105,11 @@ impl<'a> AudioReader<'a> {
         };
         let ids: Vec<u32> = tracks.iter().map(|track| track.id).collect();
         let patches = demux_patch::for_caps(&movie, index.moov.offset.unwrap_or(0), Some(&ids));
-        let caps = probe::audio_caps(Path::new(input.path), patches)?;
+        let caps = demux::track_caps(input.path, "mp4", patches)?;
         let indexed = positions.iter().map(|position| {
             let track = tracks.get(usize::from(*position))?;
             let facts = input.probe.audio.get(usize::from(*position))?;
-            let demuxed = || Some(caps.iter().find(|(id, _)| *id == track.id)?.1.clone());
+            let demuxed = || Some(caps.iter().find(|(id, _)| *id == Some(track.id))?.1.clone());
             let pcm = IsoPcm::of(track).or_fall_back(IGNORED).flatten();
             let caps = pcm.map(caps_of_iso_pcm).or_else(demuxed)?;
             let clock =
@@ -160,7 +152,7 @@ impl<'a> AudioReader<'a> {
         let (tracks, bytes) = match &self.source {
             Source::Pcm => {
                 let feed = PcmFeed::of(self.input.path, &self.input.probe.audio, self.positions)?;
-                let running = Running::with_pcm_feed(description, feed.covering(ns)?)?;
+                let running = feed.covering(ns)?.open(description)?;
                 return Ok((running, vec![AudioClock::starting(0); self.positions.len()]));
             }
             Source::Indexed(tracks) => (tracks, Bytes::File(file)),
@@ -179,13 +171,10 @@ impl<'a> AudioReader<'a> {
         if let Bytes::File(file) = &bytes {
             announce(file, &queue)?;
         }
-        let feed = PacketFeed {
-            bytes,
-            queue,
-            sources,
-        };
-        let clocks = tracks.iter().map(|it| it.clock.clone()).collect();
-        Ok((Running::with_packet_feed(description, feed)?, clocks))
+
+        let running = Running::with_sources(description, &sources)?;
+        running.feed(sources, move || push_all(&bytes, &queue))?;
+        Ok((running, tracks.iter().map(|it| it.clock.clone()).collect()))
     }
 
     /// Prefetches the packets of an MP4 or MOV file that play until `end_ns`, for a demuxer.
@@ -270,31 +259,6 @@ pub(crate) fn indexed_extents(input: Input<'_>) -> Result<Vec<Option<Range<i64>>
         clock.extent(0..i64::try_from(ns).ok()?)
     };
     Ok(movie.of_kind(Kind::Audio).map(extent).collect())
-}
-
-impl PacketFeed {
-    /// The sources of the tracks, in the order of their positions.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &gst_app::AppSrc> {
-        self.sources.iter()
-    }
-
-    /// Feeds the sources from a separate thread, which ends with the pipeline.
-    pub(crate) fn start(self, failure_slot: FailureSlot) -> Result<(), Failure> {
-        let feed = move || {
-            if let Err(failure) = push_all(&self.bytes, &self.queue) {
-                let _ = failure_slot.set(failure);
-            }
-            // Send EOS after an error too: it stops the pipeline, which then reports the error.
-            for source in self.sources {
-                let _ended = source.end_of_stream();
-            }
-        };
-        let thread = std::thread::Builder::new().name("feed".to_owned());
-        let spawned = thread.spawn(feed);
-        spawned
-            .map(drop)
-            .map_err(|error| internal(&error.to_string()))
-    }
 }
 
 impl Bytes {

@@ -13,7 +13,7 @@ const HEADER_BYTES: usize = 3;
 const CONFIG_BYTES: u8 = 24;
 
 /// Applies the workaround to the pads of an aacparse.
-pub(crate) fn prime(sink: &gst::Pad, source: &gst::Pad) {
+pub(super) fn prime(sink: &gst::Pad, source: &gst::Pad) {
     let at_sink = Arc::new(OnceLock::<Vec<u8>>::new());
     let at_source = Arc::clone(&at_sink);
     sink.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {

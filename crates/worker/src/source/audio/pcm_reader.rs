@@ -11,7 +11,7 @@ use protocol::failure::Failure;
 use protocol::media::probe::AudioTrack;
 
 use crate::base::parser_log;
-use crate::base::pipeline::{FailureSlot, internal};
+use crate::base::pipeline::{Pipeline, Running, internal};
 use crate::source::check::Refusal;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
@@ -109,21 +109,19 @@ impl PcmFeed {
         Ok(self)
     }
 
-    /// The sources of the tracks, in the order of their positions.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &gst_app::AppSrc> {
-        self.outputs.iter().map(|output| &output.source)
+    /// Builds `description`, whose entries get the tracks once it plays.
+    pub(super) fn open(self, description: &Pipeline) -> Result<Running, Failure> {
+        let sources: Vec<_> = self
+            .outputs
+            .iter()
+            .map(|output| output.source.clone())
+            .collect();
+        let running = Running::with_sources(description, &sources)?;
+        running.feed(sources, move || self.push_all())?;
+        Ok(running)
     }
 
-    /// Feeds the sources from a separate thread, which ends with the pipeline.
-    pub(crate) fn start(self, failure_slot: FailureSlot) -> Result<(), Failure> {
-        std::thread::Builder::new()
-            .name("feed".to_owned())
-            .spawn(move || self.push_all(&failure_slot))
-            .map_err(|error| internal(&error.to_string()))?;
-        Ok(())
-    }
-
-    fn push_all(self, failure_slot: &FailureSlot) {
+    fn push_all(self) -> Result<(), Failure> {
         let rate = u64::from(self.pcm.sample_rate);
         let frame_bytes = self.pcm.frame_bytes();
         let block = (rate / 4).max(1);
@@ -136,10 +134,9 @@ impl PcmFeed {
             let count = block.min(self.samples.end - at);
             let mut bytes = vec![0; usize::try_from(count * frame_bytes).unwrap_or(0)];
             let offset = self.pcm.data.start + at * frame_bytes;
-            if let Err(error) = self.file.read_exact_at(&mut bytes, offset) {
-                let _ = failure_slot.set(unreadable(&error));
-                break;
-            }
+            let read = self.file.read_exact_at(&mut bytes, offset);
+            read.map_err(|error| unreadable(&error))?;
+
             let mut is_needed = false;
             for output in &self.outputs {
                 let mut buffer = gst::Buffer::from_mut_slice(output.samples(&bytes, frame_bytes));
@@ -151,14 +148,11 @@ impl PcmFeed {
             }
             // All tracks are complete, or the pipeline is shutting down.
             if !is_needed {
-                return;
+                break;
             }
             at += count;
         }
-        // Send EOS even after an error. It stops the pipeline, which then reports the error.
-        for output in &self.outputs {
-            let _ended = output.source.end_of_stream();
-        }
+        Ok(())
     }
 }
 

@@ -80,7 +80,7 @@ pub(crate) fn open(
         .caps(&caps)
         .format(gst::Format::Time)
         .build();
-    let running = Running::with_source(description, source.upcast_ref(), Pipeline::ENTRY)?;
+    let running = Running::with_source(description, source.upcast_ref())?;
     let failure_slot = running.failure_slot();
     let callbacks = gst_app::AppSrcCallbacks::builder().need_data(move |source, _| {
         // A flow error means that the pipeline is stopping, and the bus reports why.

@@ -106,8 +106,7 @@ impl Sequence {
     pub(crate) fn begin(&self, task: &Task) {
         let threads = match task {
             Task::Ladder(task) => task.threads,
-            Task::Subclip(task) => task.threads,
-            Task::Proxy(task) => task.threads,
+            Task::File(task) => task.threads,
             Task::StringoutPiece(task) => task.threads,
             _ => 1,
         };
@@ -117,10 +116,7 @@ impl Sequence {
         };
         *self.state.lock() = TaskState {
             bounds,
-            reports_missing: matches!(
-                task,
-                Task::Subclip(_) | Task::Proxy(_) | Task::StringoutPiece(_)
-            ),
+            reports_missing: matches!(task, Task::File(_) | Task::StringoutPiece(_)),
             threads: threads.max(1).into(),
             ..TaskState::default()
         };

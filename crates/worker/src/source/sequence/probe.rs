@@ -16,7 +16,7 @@ use protocol::sequence::{
 
 use super::typical::{self, Sample};
 use super::{CODEC, Error, SEARCH_FILES, Sequence, no_readable_frame};
-use crate::jobs::probe::camera_raw::keyframes;
+use crate::source::all_keyframes;
 use crate::source::check::Refusal;
 use crate::source::image::file::frame_size;
 
@@ -124,7 +124,7 @@ fn describe(
         timecode: None,
         reel: None,
         found: Found {
-            keyframes: Keyframes::of(keyframes(frames), frames),
+            keyframes: Keyframes::of(all_keyframes(frames), frames),
             sequence: Some(Box::new(settings(
                 metadata,
                 sample.number,

@@ -10,28 +10,27 @@ use gst_video::gst_base;
 use gst_video::gst_base::subclass::prelude::*;
 use protocol::failure::Failure;
 
-use crate::base::pipeline::Pipeline;
-use crate::base::subclass::{self, describe_element};
+use crate::base::pipeline::{Element, Pipeline, element, own_element};
+use crate::base::subclass::describe_element;
 use crate::source::original::{Original, is_partial};
 use crate::source::sample_reader::unreadable;
 
-const FILE_SOURCE: &str = "filesrc";
-const NAME: &str = "reelmeshspansrc";
+/// The [`Pipeline::SOURCE`] that reads the original at `path`.
+pub(crate) fn file(path: &Path) -> Element {
+    let source = if super::mounted(path).is_some() || is_partial(path) {
+        own_element("reelmeshspansrc", SpanSource::static_type)
+    } else {
+        element("filesrc")
+    };
 
-/// The name of the element that reads the original at `path`.
-pub(crate) fn element_for(path: impl AsRef<Path>) -> &'static str {
-    if super::mounted(path.as_ref()).is_none() && !is_partial(path.as_ref()) {
-        return FILE_SOURCE;
-    }
-    // If this fails, creating the element reports it.
-    let _registered = subclass::register(NAME, SpanSource::static_type());
-    NAME
-}
-
-/// Replaces the `filesrc` at the start of `description` with the element for `path`.
-pub(crate) fn reading(description: &Pipeline, path: &str) -> Pipeline {
-    let text = description.text.replacen(FILE_SOURCE, element_for(path), 1);
-    Pipeline { text }
+    let path = path.to_owned();
+    source.named(Pipeline::SOURCE).on_build(move |source| {
+        if let Some(source) = source.downcast_ref::<SpanSource>() {
+            return source.open(&path);
+        }
+        source.set_property("location", &path);
+        Ok(())
+    })
 }
 
 glib::wrapper! {
@@ -41,7 +40,7 @@ glib::wrapper! {
 
 impl SpanSource {
     /// Opens the file at `path`, or the recording that starts with it.
-    pub(crate) fn open(&self, path: &Path) -> Result<(), Failure> {
+    fn open(&self, path: &Path) -> Result<(), Failure> {
         super::prepare_for_demuxer(path)?;
         let file = Original::open(path).map_err(|error| unreadable(&error))?;
         self.imp().file.get_or_init(|| file);

@@ -9,7 +9,7 @@ use protocol::failure::Failure;
 use protocol::media::audio_roles::AudioSource;
 use protocol::media::probe::AudioTrack;
 
-use crate::base::pipeline::{Running, wake};
+use crate::base::pipeline::{Running, sample_bytes};
 use crate::jobs::audio::pipeline;
 use crate::source::Input;
 use crate::source::audio::audio_reader::AudioReader;
@@ -64,19 +64,17 @@ fn excerpt(running: &Running, tracks: &[&AudioTrack]) -> Result<Vec<Vec<u32>>, F
     for (index, track) in tracks.iter().copied().enumerate() {
         let (bytes, size) = (Arc::new(Mutex::new(Vec::<u8>::new())), size(track));
         received.push((Arc::clone(&bytes), track));
-        let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
-            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let pcm = sample.buffer().and_then(|it| it.map_readable().ok());
+        let wake = running.waker();
+        running.on_sample(index, move |sample| {
             let mut bytes = bytes.lock();
-            if let Some(pcm) = pcm.filter(|_| bytes.len() < size) {
-                bytes.extend_from_slice(&pcm);
+            if bytes.len() < size {
+                bytes.extend_from_slice(&sample_bytes(&sample)?);
                 if bytes.len() >= size {
-                    wake(sink);
+                    wake();
                 }
             }
-            Ok(gst::FlowSuccess::Ok)
-        });
-        running.sink(index)?.set_callbacks(callbacks.build());
+            Ok(())
+        })?;
     }
     running.run(|| {
         received

@@ -14,7 +14,6 @@ use protocol::media::probe::{SubtitleSource, SubtitleTrack};
 
 use super::Tracks;
 use crate::base::parser_log::{self, OrFallBack as _};
-use crate::base::pipeline::read_index;
 use crate::jobs::probe::headers::Headers;
 use crate::jobs::probe::notices::Notices;
 use crate::jobs::probe::scan::{Kind, Scan, Stream};
@@ -22,6 +21,7 @@ use crate::jobs::subtitles::caption_tracks::{CaptionTrack, Extent};
 use crate::jobs::subtitles::text::TextFormat;
 use crate::jobs::subtitles::{CAPTIONS, TIMED_TEXT, WEBM_TEXT, text_format};
 use crate::source::original::Original;
+use crate::source::read_index;
 
 /// How much of a file is searched for packets of each track.
 const PACKETS_BYTES: u64 = 8 << 20;

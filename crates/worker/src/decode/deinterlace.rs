@@ -1,18 +1,72 @@
-//! Keeps the deinterlacer from combing the first frame.
-//!
-//! yadif finds motion by comparing each field with those before it. The first frame has none, so moving
-//! parts can pass for still ones. That frame therefore waits for the second one. Where the two differ,
-//! its discarded field is replaced by the kept one; still parts keep both fields.
+//! Deinterlaces in software, and works around the deinterlacer's first frame and its timestamps.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
 
 use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::{VideoFrameRef, VideoInfo};
 use parking_lot::Mutex;
+use protocol::failure::Failure;
+use protocol::media::probe::VideoTrack;
 
-use crate::base::pipeline::Pipeline;
+use crate::base::pipeline::{Element, Pipeline, Running, element, internal, on_buffer, pad_of};
+use crate::source::codec::is_progressive;
 
+const NAME: &str = "deinterlacer";
 /// A sample that changes by more than this is moving, and not only noisy.
 const MOTION_MIN: u8 = 8;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Deinterlace {
+    Yadif,
+    /// Needs no neighbouring frames.
+    Linear,
+}
+
+/// Makes a progressive frame from one field of each 8-bit frame, so that the frame count matches the
+/// source. `None` if `video` is progressive.
+pub(crate) fn deinterlace(video: &VideoTrack, method: Deinterlace) -> Option<Element> {
+    let keeps_top = !video.keeps_bottom_field();
+    let deinterlacer = element("deinterlace")
+        .named(NAME)
+        .set("mode", "interlaced")
+        .set("fields", if keeps_top { "top" } else { "bottom" });
+
+    (!is_progressive(video)).then(|| match method {
+        Deinterlace::Yadif => deinterlacer
+            .set("method", "yadif")
+            .on_build(move |deinterlacer| uncomb_first_frame(deinterlacer, keeps_top)),
+        Deinterlace::Linear => deinterlacer.set("method", "linear"),
+    })
+}
+
+/// Gives the frames that reach the gate the timestamps that they had after decoding, if `running`
+/// deinterlaces in software.
+///
+/// deinterlace 1.22 gives each frame the timestamp of the previous one. At a variable rate, every
+/// frame would be early, and the frame after a gap would fill it.
+pub(super) fn restore_times(running: &Running) -> Option<()> {
+    running.element(NAME).ok()?;
+    let times = Arc::new(Mutex::new(VecDeque::new()));
+    let queued = Arc::clone(&times);
+
+    on_buffer(
+        &running.pad(Pipeline::DECODED, "src").ok()?,
+        move |_, buffer| {
+            queued.lock().push_back(buffer.pts());
+        },
+    );
+    on_buffer(
+        &running.pad(Pipeline::GATE, "sink").ok()?,
+        move |_, buffer| {
+            if let Some(pts) = times.lock().pop_front() {
+                buffer.make_mut().set_pts(pts);
+            }
+        },
+    );
+    Some(())
+}
 
 enum State {
     BeforeFirst,
@@ -20,21 +74,19 @@ enum State {
     Done,
 }
 
-/// Changes the first frame of yadif in `pipeline`, if it has one. Its frames have 8 bits.
-pub(crate) fn install(pipeline: &gst::Pipeline) -> Option<()> {
-    let deinterlacer = pipeline.by_name(Pipeline::SOFTWARE_DEINTERLACER)?;
-    let is_set_to = |property: &str, nick: &str| {
-        let value = deinterlacer.property_value(property);
-        gst::glib::EnumValue::from_value(&value).is_some_and(|(_, value)| value.nick() == nick)
-    };
-    let keeps_top = is_set_to("fields", "top");
-    let pad = deinterlacer.static_pad("sink");
-    let pad = pad.filter(|_| is_set_to("method", "yadif"))?;
+/// Keeps yadif from combing the first frame.
+///
+/// yadif finds motion by comparing each field with those before it. The first frame has none, so moving
+/// parts can pass for still ones. That frame therefore waits for the second one. Where the two differ,
+/// its discarded field is replaced by the kept one; still parts keep both fields.
+fn uncomb_first_frame(deinterlacer: &gst::Element, keeps_top: bool) -> Result<(), Failure> {
+    let upstream = pad_of(deinterlacer, "sink")?.peer();
+    let upstream = upstream.ok_or_else(|| internal("the deinterlacer is not linked"))?;
 
     // The held frame is pushed from the upstream pad, because that must come before its next event.
     let state = Mutex::new(State::BeforeFirst);
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
-    pad.peer()?.add_probe(types, move |source, info| {
+    upstream.add_probe(types, move |source, info| {
         if info.event().is_some_and(|event| !event.is_serialized()) {
             return gst::PadProbeReturn::Ok;
         }
@@ -60,7 +112,7 @@ pub(crate) fn install(pipeline: &gst::Pipeline) -> Option<()> {
         }
         gst::PadProbeReturn::Ok
     });
-    Some(())
+    Ok(())
 }
 
 /// A copy of `first` that has only the kept field wherever `second` differs from it.

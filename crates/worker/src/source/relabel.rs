@@ -12,7 +12,7 @@ use crate::source::raw_rows;
 type Layout = (VideoFormat, Repack);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Repack {
+pub(crate) enum Repack {
     Nothing,
     B48r,
     R10k,
@@ -26,7 +26,7 @@ pub(crate) fn is_uncompressed(caps: &gst::StructureRef) -> bool {
     of_quicktime(caps).is_some()
 }
 
-pub(super) fn of_quicktime(caps: &gst::StructureRef) -> Option<Layout> {
+pub(crate) fn of_quicktime(caps: &gst::StructureRef) -> Option<Layout> {
     if caps.name() == "video/x-raw" {
         return match caps.get::<&str>("format").ok()? {
             // A depth of 16 means five bits per component, in big-endian words.
@@ -51,7 +51,7 @@ pub(super) fn of_quicktime(caps: &gst::StructureRef) -> Option<Layout> {
 }
 
 /// av1dec labels RGB as YUV with the identity matrix.
-pub(super) fn of_av1(caps: &gst::StructureRef) -> Option<Layout> {
+pub(crate) fn of_av1(caps: &gst::StructureRef) -> Option<Layout> {
     let format = match caps.get::<&str>("format").ok()? {
         "Y444" => VideoFormat::Gbr,
         "Y444_10LE" => VideoFormat::Gbr10le,
@@ -64,7 +64,7 @@ pub(super) fn of_av1(caps: &gst::StructureRef) -> Option<Layout> {
 }
 
 /// Corrects the output of `element` while `layout_of` has a layout for its caps.
-pub(super) fn install(element: &gst::Element, layout_of: fn(&gst::StructureRef) -> Option<Layout>) {
+pub(crate) fn install(element: &gst::Element, layout_of: fn(&gst::StructureRef) -> Option<Layout>) {
     let Some(pad) = element.static_pad("src") else {
         return;
     };

@@ -13,21 +13,8 @@ const MARK: u8 = 0x02;
 const STEREO: u8 = 0x80;
 const HEADER_BYTES: usize = 7;
 
-/// Applies this workaround and that for LATM to every aacparse that `pipeline` has or gets.
-pub(crate) fn allow_config_elements(pipeline: &gst::Pipeline) {
-    pipeline.connect_deep_element_added(|_, _, element| wrap(element));
-    for element in pipeline.iterate_elements().into_iter().flatten() {
-        wrap(&element);
-    }
-}
-
-fn wrap(element: &gst::Element) {
-    let is_parser = element.factory().is_some_and(|it| it.name() == "aacparse");
-    let pads = element.static_pad("sink").zip(element.static_pad("src"));
-    let Some((sink, source)) = pads.filter(|_| is_parser) else {
-        return;
-    };
-    crate::source::audio::loas::prime(&sink, &source);
+/// Applies the workaround to the pads of an aacparse.
+pub(super) fn allow_config_elements(sink: &gst::Pad, source: &gst::Pad) {
     let at_sink = Arc::new(OnceLock::new());
     let at_source = Arc::clone(&at_sink);
     sink.add_probe(gst::PadProbeType::BUFFER, move |_, info| {

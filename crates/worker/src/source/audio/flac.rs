@@ -6,31 +6,11 @@ use gst::prelude::*;
 /// none, it is that of the stream header (RFC 9639, 9.1.4).
 const DEPTH_MASK: u8 = 0x0e;
 
-/// Applies the workarounds to every FLAC element that `pipeline` has or gets.
-pub(crate) fn prepare(pipeline: &gst::Pipeline) {
-    pipeline.connect_deep_element_added(|_, _, element| guard(element));
-    for element in pipeline.iterate_elements().into_iter().flatten() {
-        guard(&element);
-    }
-}
-
-fn guard(element: &gst::Element) {
-    let Some((factory, sink)) = element.factory().zip(element.static_pad("sink")) else {
-        return;
-    };
-
-    match factory.name().as_str() {
-        "flacparse" => blank_damaged_packets(&sink),
-        "flacdec" => allow_32_bits(&sink),
-        _ => {}
-    }
-}
-
 /// Fills packets that have a damaged header with zeros, so that flacparse skips them.
 ///
 /// In GStreamer 1.28, the parser stops the stream at a sync code that starts no valid header.
 /// Dropping the packets would hide the gap, and flacdec would put its silence over later audio.
-fn blank_damaged_packets(sink: &gst::Pad) {
+pub(super) fn blank_damaged_packets(sink: &gst::Pad) {
     sink.add_probe(gst::PadProbeType::BUFFER, |pad, info| {
         // Without a demuxer, buffers start anywhere in a frame.
         let caps = pad.current_caps();
@@ -51,7 +31,7 @@ fn blank_damaged_packets(sink: &gst::Pad) {
 
 /// Removes a depth of 32 bits from the first frame's header. In GStreamer 1.22 and 1.26, flacdec
 /// can decode such frames, but drops them until it has seen another header.
-fn allow_32_bits(sink: &gst::Pad) {
+pub(super) fn allow_32_bits(sink: &gst::Pad) {
     sink.add_probe(gst::PadProbeType::BUFFER, |_, info| {
         if let Some(buffer) = info.buffer_mut()
             && let Ok(mut bytes) = buffer.make_mut().map_writable()
