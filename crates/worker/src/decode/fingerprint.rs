@@ -67,18 +67,27 @@ impl Fingerprint {
                 data.get(at).map(|byte| u32::from(*byte) >> shift)
             }
         };
+        let [columns, lines] = [width, height].map(Self::positions);
+        Self::of_grid(|column, line| value(columns[column], lines[line]))
+    }
+
+    /// The pixels that are sampled along a side of `length` pixels.
+    pub(crate) fn positions(length: usize) -> [usize; GRID * SAMPLES] {
+        std::array::from_fn(|step| step * length / (GRID * SAMPLES))
+    }
+
+    /// Fingerprint of the 8-bit luma at the [`Self::positions`] of both sides, line by line.
+    pub(crate) fn of_samples(samples: &[u8]) -> Option<Self> {
+        Self::of_grid(|column, line| Some((*samples.get(line * GRID * SAMPLES + column)?).into()))
+    }
+
+    fn of_grid(value: impl Fn(usize, usize) -> Option<u32>) -> Option<Self> {
         let mut cells = [0; GRID * GRID];
         for (number, cell) in cells.iter_mut().enumerate() {
-            let (column, row) = (number % GRID, number / GRID);
-            let mut sum = 0;
-            for step in 0..SAMPLES * SAMPLES {
-                let coordinate = |cell: usize, step: usize, side: usize| {
-                    (cell * SAMPLES + step) * side / (GRID * SAMPLES)
-                };
-                let x = coordinate(column, step % SAMPLES, width);
-                let y = coordinate(row, step / SAMPLES, height);
-                sum += value(x.min(width - 1), y.min(height - 1))?;
-            }
+            let (left, top) = (number % GRID * SAMPLES, number / GRID * SAMPLES);
+            let samples =
+                (0..SAMPLES * SAMPLES).map(|at| value(left + at % SAMPLES, top + at / SAMPLES));
+            let sum: u32 = samples.sum::<Option<_>>()?;
             *cell = u8::try_from(sum / SAMPLES_PER_CELL).unwrap_or(u8::MAX);
         }
         Some(Self(cells))

@@ -7,7 +7,7 @@ use protocol::preset::EditCodec;
 
 use super::alignment::aligned;
 use crate::base::pipeline::{
-    Pipeline, chain, element, internal, pad_of, raw_video, retag, unlinked,
+    Pipeline, caps_of, chain, element, filter_buffers, internal, pad_of, raw_video, retag, unlinked,
 };
 
 /// The ITU-T H.273 code point of the BT.2020 matrix.
@@ -54,19 +54,11 @@ pub(super) fn with_colour(
 }
 
 fn align_frames(pad: &gst::Pad) {
-    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, probe| {
-        let caps = pad.current_caps();
-        let info = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
-        let Some((buffer, info)) = probe.buffer_mut().zip(info) else {
-            return gst::PadProbeReturn::Ok;
-        };
-
-        // A frame that can't be aligned is left out, and verification then fails the job.
-        let Some(frame) = aligned(buffer, &info) else {
-            return gst::PadProbeReturn::Handled;
-        };
-        *buffer = frame;
-        gst::PadProbeReturn::Ok
+    // A frame that can't be aligned is left out, and verification then fails the job.
+    filter_buffers(pad, |pad, buffer| {
+        let info = gst_video::VideoInfo::from_caps(&caps_of(pad)).ok();
+        let frame = info.and_then(|info| aligned(buffer, &info));
+        frame.map(|frame| *buffer = frame).is_some()
     });
 }
 

@@ -5,7 +5,6 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::gpu::GpuEncoder;
 use protocol::media::probe::{Alpha, Colour, VideoTrack};
@@ -18,8 +17,8 @@ use super::keyframe_request::is_sync_sample;
 use super::prores::Prores;
 use super::{dnxhr, short_gop};
 use crate::base::pipeline::{
-    Element, Pipeline, Running, app_sink, branch, chain, element, internal, pad_of, queue,
-    sample_time,
+    Element, Pipeline, Running, app_sink, branch, chain, element, filter_buffers, internal, pad_of,
+    queue, sample_bytes, sample_time,
 };
 use crate::decode::elements::is_progressive;
 
@@ -226,15 +225,10 @@ impl Packer {
             ));
         }
 
-        let bytes = || {
-            buffer
-                .map_readable()
-                .map_err(|error| internal(&error.to_string()))
-        };
         let data = match &mut self.prores {
             Some(prores) => prores.encode(buffer, &caps)?,
-            None if is_h264 => bytes()?.to_vec(),
-            None => dnxhr::with_colour(&bytes()?, self.codec, self.colour)?,
+            None if is_h264 => sample_bytes(sample)?.to_vec(),
+            None => dnxhr::with_colour(&sample_bytes(sample)?, self.codec, self.colour)?,
         };
         Ok(Packet {
             data,
@@ -250,13 +244,8 @@ impl Packer {
 fn lane_queue(lane: u16, lanes: u16) -> Element {
     queue(if lanes == 1 { 4 } else { 1 }).on_build(move |queue| {
         let count = AtomicU64::new(0);
-        pad_of(queue, "sink")?.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
-            if count.fetch_add(1, Ordering::Relaxed) % u64::from(lanes) == u64::from(lane) {
-                gst::PadProbeReturn::Ok
-            } else {
-                // With `Drop`, GStreamer 1.22 releases the buffer twice (see `frame_range::install`).
-                gst::PadProbeReturn::Handled
-            }
+        filter_buffers(&pad_of(queue, "sink")?, move |_, _| {
+            count.fetch_add(1, Ordering::Relaxed) % u64::from(lanes) == u64::from(lane)
         });
         Ok(())
     })

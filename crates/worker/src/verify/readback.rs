@@ -4,13 +4,14 @@
 
 use std::sync::Arc;
 
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::{FrameRate, Resolution};
 
 use super::file::mismatch;
-use crate::base::pipeline::{Running, app_sink, app_source, chain, internal, sample_time};
+use crate::base::pipeline::{
+    Running, app_sink, app_source, chain, internal, on_buffer, sample_time,
+};
 use crate::decode;
 use crate::decode::fingerprint::Fingerprint;
 use crate::encode::file::{FileEncoder, Packet, THREADS_MAX};
@@ -24,10 +25,8 @@ impl Recorder {
     pub(crate) fn attach(pad: &gst::Pad) -> Self {
         let fingerprints = Arc::new(Mutex::new(Vec::new()));
         let recorded = Arc::clone(&fingerprints);
-        pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-            let fingerprint = info.buffer().and_then(|it| Fingerprint::at_pad(pad, it));
-            recorded.lock().extend(fingerprint);
-            gst::PadProbeReturn::Ok
+        on_buffer(pad, move |pad, buffer| {
+            recorded.lock().extend(Fingerprint::at_pad(pad, buffer));
         });
         Self(fingerprints)
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::cmaf;
 use super::file::index_of;
 use super::output::{Output, Stream};
-use crate::base::pipeline::internal;
+use crate::base::pipeline::{codec_data, internal};
 use crate::encode::file::{FileEncoder, Packet};
 use crate::stage::OutputColour;
 
@@ -163,14 +163,7 @@ impl VideoIndex {
 /// What the sample entry needs from the first `packet`. ProRes needs nothing.
 fn record(codec: EditCodec, packet: &Packet) -> Option<Vec<u8>> {
     match codec.family() {
-        "h264" => {
-            let record = packet
-                .caps
-                .structure(0)?
-                .get::<gst::Buffer>("codec_data")
-                .ok()?;
-            Some(record.map_readable().ok()?.to_vec())
-        }
+        "h264" => codec_data(&packet.caps),
         "dnxhd" => dnx_header(&packet.data).map(<[u8]>::to_vec),
         _ => Some(Vec::new()),
     }

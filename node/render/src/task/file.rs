@@ -152,7 +152,7 @@ mod tests {
     /// The task of each job of the proxy, starting with its own.
     fn tasks(catalog: &Catalog) -> Vec<Result<FileTask, Failure>> {
         let file = catalog.jobs().find_map(|job| catalog.file_of_job(job));
-        let resources = Resources::with_x264(Budget::default());
+        let resources = Resources::with_x264(Budget::SMALLEST);
 
         let task = |job: &Job| {
             let attempt = AttemptTask::to_run(catalog, job, &resources)?;

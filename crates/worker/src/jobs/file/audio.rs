@@ -100,7 +100,7 @@ pub(super) fn decode(
             progress(done, work(task));
         };
         for (plan, input, start_ns) in inputs(task, job.input, &own, &synced) {
-            crate::base::init_gstreamer()?;
+            crate::init_gstreamer()?;
             audio.add(plan, input, start_ns, part, scratch)?;
             tick();
         }

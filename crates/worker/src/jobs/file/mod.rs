@@ -189,7 +189,7 @@ impl<'a> Job<'a> {
                 Ok(None) => {}
                 Err(failure) if is_avoidable(&failure) => {
                     let (message, detail) = (&failure.message, &failure.detail);
-                    crate::base::log(&format!("The frames can't be copied: {message} {detail}"));
+                    crate::log(&format!("The frames can't be copied: {message} {detail}"));
                     self.output.clear()?;
                 }
                 result => return result,

@@ -195,7 +195,9 @@ fn overlays(task: &FileTask, preset: &Preset) -> Overlays {
 
 #[cfg(test)]
 mod tests {
+    use protocol::media::probe::Colour;
     use protocol::media::{FrameRange, FrameRate};
+    use protocol::preset::Lut;
     use protocol::subclip::Mode;
     use testkit_base::samples;
 
@@ -256,6 +258,27 @@ mod tests {
         let text = text(&proxy(probe, "h264-intra"));
         assert!(text.contains("interlaced=true"), "{text}");
         assert!(!text.contains("deinterlace"), "{text}");
+    }
+
+    #[test]
+    fn a_lut_makes_a_file_of_hdr_video_bt709() {
+        let mut probe = probe();
+        probe.video.hdr = true;
+        probe.video.colour = Colour {
+            primaries: 9,
+            transfer: 18,
+            matrix: 9,
+            full_range: false,
+        };
+        let mut lut = Lut::identity();
+        lut.table[0] = 1;
+
+        for (lut, expected) in [(None, [9, 18, 9]), (Some(&lut), [1, 1, 1])] {
+            let task =
+                samples::proxy_task(probe.clone(), &Preset::master(EditCodec::ProresHq), lut);
+            let tags = Plan::new(&task, None).unwrap().encoder.colour;
+            assert_eq!([tags.primaries, tags.transfer, tags.matrix], expected);
+        }
     }
 
     #[test]

@@ -119,7 +119,7 @@ fn open(job: Job<'_>, plan: &Plan<'_>, shared: Option<FrameReceiver>) -> Result<
         _ => Access::of(&task.probe),
     };
 
-    crate::base::init_gstreamer()?;
+    crate::init_gstreamer()?;
     let pipeline = plan.pipeline(shared.is_some())?;
     Decoding::open_with(input, &pipeline, task.frames(), access, shared)
 }

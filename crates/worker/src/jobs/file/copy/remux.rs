@@ -19,7 +19,7 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
-use crate::base::pipeline::{Pipeline, app_sink, caps, chain, internal, sample_time};
+use crate::base::pipeline::{Pipeline, app_sink, caps, chain, codec_data, internal, sample_time};
 use crate::decode::{self, elements::entry};
 use crate::jobs::fallback::Progress;
 use crate::source::Input;
@@ -58,7 +58,7 @@ pub(super) fn video(
     (frames.start, frames.end) = (frames.start + leading, frames.end + leading);
     let read_end = frames.end.saturating_add(REORDER_FRAMES);
 
-    crate::base::init_gstreamer()?;
+    crate::init_gstreamer()?;
     let running = decode::open(input, &pipeline(&probe.video.codec), None)?;
     let remuxer = Arc::new(Mutex::new(Remuxer {
         times_ns: Seekable::mxf_times_ns(input, read_end)?,
@@ -161,10 +161,7 @@ impl Remuxer {
         let buffer = sample.buffer();
         let buffer = buffer.ok_or_else(|| internal("a frame has no buffer"))?;
         let sync = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
-        let record = sample
-            .caps()
-            .and_then(|caps| caps.structure(0)?.get::<gst::Buffer>("codec_data").ok())
-            .and_then(|record| Some(record.map_readable().ok()?.to_vec()));
+        let record = sample.caps().and_then(codec_data);
         let at_ns = sample_time(sample).filter(|at| *at >= 0);
         let at_ns = self.times_ns.as_ref().map_or(at_ns, |times| {
             let time = times.get(usize::try_from(number).ok()?)?;
