@@ -7,7 +7,7 @@ use protocol::failure::Failure;
 use protocol::media::VideoCodec;
 use protocol::worker::Encoder;
 
-use crate::base::pipeline::internal;
+use crate::base::pipeline::{internal, on_buffer, segment_at};
 use crate::source::sample_reader::{has_idr, nal_length_bytes};
 
 /// Requests an IDR frame from the encoder at the start of each GOP. `gop` returns the number of the
@@ -22,10 +22,8 @@ pub(crate) fn request_keyframes(
     // Send the event directly before the encoder, or it would overtake frames that a filter is
     // still buffering.
     let last = AtomicU64::new(u64::MAX);
-    source.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
-            return gst::PadProbeReturn::Ok;
-        };
+    on_buffer(&source, move |pad, buffer| {
+        let Some(pts) = buffer.pts() else { return };
         let gop = gop(pts.nseconds());
         if last.swap(gop, Ordering::Relaxed) != gop {
             let event = gst_video::DownstreamForceKeyUnitEvent::builder()
@@ -34,7 +32,6 @@ pub(crate) fn request_keyframes(
                 .build();
             pad.push_event(event);
         }
-        gst::PadProbeReturn::Ok
     });
     Ok(())
 }
@@ -64,7 +61,5 @@ fn running_time(pad: &gst::Pad, pts: gst::ClockTime) -> Option<gst::ClockTime> {
         return None;
     }
 
-    let event = pad.sticky_event::<gst::event::Segment>(0)?;
-    let segment = event.segment().downcast_ref::<gst::ClockTime>()?;
-    segment.to_running_time(pts)
+    segment_at(pad)?.to_running_time(pts)
 }

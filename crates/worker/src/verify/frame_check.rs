@@ -11,10 +11,12 @@ use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Track;
 
-use crate::base::pipeline::{internal, read_index, sample_time};
+use crate::base::pipeline::{internal, sample_time};
 use crate::decode::coded_samples;
+use crate::decode::elements::with_parser;
 use crate::decode::fingerprint::Fingerprint;
 use crate::source::codec::VideoCodec;
+use crate::source::read_index;
 use crate::write::fragments::fragments;
 use crate::write::output::Output;
 
@@ -163,7 +165,7 @@ pub(crate) fn decode_av1(samples: Vec<(Vec<u8>, u64)>) -> Result<Vec<Fingerprint
         .field("alignment", "tu")
         .build();
     let codec = VideoCodec::named("av1").ok_or_else(|| internal("no decoder for AV1"))?;
-    fingerprints(|take| coded_samples::decode_each(&codec.elements(2), &caps, samples, take))
+    fingerprints(|take| coded_samples::decode_each(&with_parser(codec, 2), &caps, samples, take))
 }
 
 /// Receives each decoded frame, and returns `None` if it cannot be read.
@@ -201,6 +203,6 @@ pub(crate) fn decode_each(
         .field("alignment", "au")
         .field("codec_data", gst::Buffer::from_slice(avcc.to_vec()))
         .build();
-    let decoder = "h264parse ! avdec_h264 max-threads=2";
-    coded_samples::decode_each(decoder, &caps, samples, take)
+    let codec = VideoCodec::named("h264").ok_or_else(|| internal("no decoder for H.264"))?;
+    coded_samples::decode_each(&with_parser(codec, 2), &caps, samples, take)
 }

@@ -9,12 +9,11 @@ use gst_video::{VideoInfo, VideoInterlaceMode};
 use parking_lot::Mutex;
 use protocol::media::probe::VideoTrack;
 
+use super::Shape;
 use super::fields::Fields;
-use super::{Shape, can_have_field_images};
 use crate::base::pipeline::{self, internal, own_element};
 use crate::base::subclass::describe_element;
-use crate::decode::elements::is_progressive;
-use crate::source::codec::states_field_order;
+use crate::source::codec::{can_have_field_images, is_progressive, states_field_order};
 
 /// The element for the frames of `video`.
 pub(crate) fn element(video: &VideoTrack) -> pipeline::Element {

@@ -11,16 +11,9 @@ mod shape;
 pub(crate) mod split;
 
 use gst_video::{VideoCaptionMeta, VideoInfo};
-use protocol::media::probe::VideoTrack;
 
 pub(crate) use self::element::element;
 pub(crate) use self::shape::Shape;
-use super::elements::is_progressive;
-
-/// Whether the decoder can output two images for each frame of `video`, one for each field.
-pub(crate) fn can_have_field_images(video: &VideoTrack) -> bool {
-    !is_progressive(video) && matches!(video.codec.as_str(), "jpeg2000" | "mjpeg")
-}
 
 /// A new frame of the format `info`, with the flags, times and captions of `original`.
 fn blank_like(original: &gst::BufferRef, info: &VideoInfo) -> Option<gst::Buffer> {

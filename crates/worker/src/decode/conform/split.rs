@@ -7,36 +7,23 @@
 use container::image_metadata::FieldImages;
 use gst::prelude::*;
 
-use crate::source::codec::VideoCodec;
+use crate::base::pipeline::{Element, caps, on_buffer, pad_of, retag};
 
-const NAME: &str = "fieldimages";
-
-/// Changes the elements of Motion JPEG to those for interlaced video.
-pub(crate) fn with_field_images(mut codec: VideoCodec) -> VideoCodec {
+/// The element that splits the packets.
+pub(crate) fn element() -> Element {
     // libav expects two images in a packet if they are much lower than the caps say.
-    let splitter = "capssetter name=fieldimages caps=image/jpeg,parsed=true,height=16";
-    if codec.name == "mjpeg" {
-        codec.parser = splitter;
-    }
-    codec
-}
+    let low = caps("image/jpeg").with("parsed", true).with("height", 16);
 
-/// Splits the packets of `pipeline`, if it has the elements of [`with_field_images`].
-pub(crate) fn install(pipeline: &gst::Pipeline) {
-    let Some(pad) = pipeline.by_name(NAME).and_then(|it| it.static_pad("src")) else {
-        return;
-    };
-
-    pad.add_probe(gst::PadProbeType::BUFFER, |pad, info| {
-        if let Some(buffer) = info.buffer_mut()
-            && let Some([first, second]) = halves(buffer)
-        {
-            // If this fails, so does the push of the second image, whose result goes upstream.
-            let _flow = pad.push(first);
-            *buffer = second;
-        }
-        gst::PadProbeReturn::Ok
-    });
+    retag(low).on_build(|element| {
+        on_buffer(&pad_of(element, "src")?, |pad, buffer| {
+            if let Some([first, second]) = halves(buffer) {
+                // If this fails, so does the push of the second image, whose result goes upstream.
+                let _flow = pad.push(first);
+                *buffer = second;
+            }
+        });
+        Ok(())
+    })
 }
 
 fn halves(packet: &gst::Buffer) -> Option<[gst::Buffer; 2]> {

@@ -19,7 +19,7 @@ use super::{advice, plan, visible};
 use crate::base::cpu_wait::Timeout;
 use crate::base::installed;
 use crate::base::pipeline::{
-    Caps, Element, Pipeline, Running, app_sink, app_source, chain, element, raw_video,
+    Caps, Element, Pipeline, Running, app_sink, app_source, chain, codec_data, element, raw_video,
 };
 use crate::decode::colour::HD;
 use crate::decode::fingerprint::Fingerprint;
@@ -567,11 +567,9 @@ fn decode_in_software(
     if codec == VideoCodec::Av1 {
         return frame_check::decode_av1(encoded.collect()).map_err(reason);
     }
-    let caps = samples
+    let avcc = samples
         .first()
-        .and_then(|sample| sample.caps()?.structure(0));
-    let avcc = caps.and_then(|caps| caps.get::<gst::Buffer>("codec_data").ok());
-    let avcc = avcc.and_then(|avcc| avcc.into_mapped_buffer_readable().ok());
+        .and_then(|sample| codec_data(sample.caps()?));
     let avcc = avcc.ok_or("it output no parameter sets")?;
     frame_check::decode(&avcc, encoded.collect()).map_err(reason)
 }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use container::av1;
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::{Track, TrackKind};
@@ -14,7 +13,9 @@ use protocol::media::{Rendition, VideoCodec};
 use super::cascade::thinner;
 use super::clock::TrackClock;
 use super::no_frames;
-use crate::base::pipeline::{Pipeline, Running, internal, sample_time};
+use crate::base::pipeline::{
+    Pipeline, Running, codec_data, filter_buffers, internal, sample_bytes, sample_time,
+};
 use crate::decode::colour;
 use crate::encode::keyframe_request::{is_sync_sample, request_keyframes};
 use crate::write::captions::with_captions;
@@ -97,9 +98,7 @@ impl Rung {
         let ns = sample_time(sample)
             .and_then(|ns| u64::try_from(ns).ok())
             .ok_or_else(|| internal("an encoded frame has no timestamp"))?;
-        let data = buffer
-            .map_readable()
-            .map_err(|error| internal(&error.to_string()))?;
+        let data = sample_bytes(sample)?;
         let data = match self.rendition.codec {
             VideoCodec::H264 => with_captions(buffer, &data),
             VideoCodec::Av1 => av1::sample(&data),
@@ -154,12 +153,8 @@ impl Rung {
         };
         match self.rendition.codec {
             VideoCodec::H264 => {
-                let avcc = caps
-                    .get::<gst::Buffer>("codec_data")
-                    .map_err(|error| internal(&error.to_string()))?;
-                let avcc = avcc
-                    .map_readable()
-                    .map_err(|error| internal(&error.to_string()))?;
+                let avcc = sample.caps().and_then(codec_data);
+                let avcc = avcc.ok_or_else(|| internal("the encoder has no parameter sets"))?;
                 init(Coding::Avc(&avcc))?;
                 cmaf::avc_codec(&avcc).ok_or_else(|| internal("the avcC record is too short"))
             }
@@ -210,24 +205,19 @@ impl State {
 /// Reduces the frame rate by passing every `step`-th frame, counted from the start of each GOP.
 fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
     let open = Mutex::new(None);
-    pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
-            return gst::PadProbeReturn::Ok;
+    filter_buffers(pad, move |_, buffer| {
+        let Some(pts) = buffer.pts() else {
+            return true;
         };
         let frame = clock.rate.ns_to_frame(pts.nseconds());
         let gop = clock.grid.gop(frame);
+
         let mut open = open.lock();
         let first = match *open {
             Some((same, first)) if same == gop => first,
             _ => frame,
         };
         *open = Some((gop, first));
-        if (frame - first).is_multiple_of(step.into()) {
-            gst::PadProbeReturn::Ok
-        } else {
-            // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
-            // twice (see `frame_range::install`).
-            gst::PadProbeReturn::Handled
-        }
+        (frame - first).is_multiple_of(step.into())
     });
 }

@@ -10,7 +10,6 @@ mod pipeline;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::{Manifest, Still};
 use protocol::media::{FrameRange, Resolution, SHORTEST_SEGMENT_MS};
@@ -18,7 +17,7 @@ use protocol::stringout::Conform;
 use protocol::worker::StringoutPieceTask;
 
 use self::feed::Feed;
-use crate::base::pipeline::{Running, internal};
+use crate::base::pipeline::{Running, filter_buffers, internal};
 use crate::decode::colour::HD;
 use crate::decode::elements::Error;
 use crate::decode::range::{Access, Decoding};
@@ -149,17 +148,11 @@ fn open_source(
         let start = shown.partition_point(|it| *it < frame);
         start as u64..shown.partition_point(|it| *it <= frame) as u64
     };
-    // Discard unused frames before they are scaled. See `frame_range::install` for `Handled`.
-    let in_probe = showing.clone();
-    decoding
-        .output
-        .add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-            if in_probe(info.buffer().and_then(|buffer| buffer.pts())).is_empty() {
-                gst::PadProbeReturn::Handled
-            } else {
-                gst::PadProbeReturn::Ok
-            }
-        });
+    // Discard unused frames before they are scaled.
+    let in_filter = showing.clone();
+    filter_buffers(&decoding.output, move |_, buffer| {
+        !in_filter(buffer.pts()).is_empty()
+    });
 
     let feed = Arc::clone(feed);
     decoding.running.on_sample(0, move |sample| {

@@ -8,7 +8,9 @@ use protocol::media::Resolution;
 use protocol::media::probe::Colour;
 
 use super::{padding, webp};
-use crate::base::pipeline::{Element, Running, app_sink, app_source, chain, element, internal};
+use crate::base::pipeline::{
+    Element, Running, app_sink, app_source, chain, element, internal, sample_bytes,
+};
 use crate::stage::{self, JPEG, Settings};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -58,7 +60,10 @@ pub(crate) fn encode(
             let encoder = element("webpenc").set("quality", quality).set("speed", 2);
             run(encoder, frame.caps_owned(), frame.buffer_owned())
         }
-        Format::WebP(_) => webp::encode(&bytes(&convert(VideoFormat::Rgba, JPEG)?)?, size),
+        Format::WebP(_) => {
+            let frame = convert(VideoFormat::Rgba, JPEG)?;
+            webp::encode(&sample_bytes(&frame)?, size)
+        }
     }
 }
 
@@ -94,13 +99,8 @@ fn run(
         .map_err(|error| internal(&format!("the image encoder stopped: {error}")))?;
 
     let image = running.next_sample(0, TIMEOUT)?;
-    bytes(&image.ok_or_else(|| internal("the image encoder produced no image"))?)
-}
-
-fn bytes(sample: &gst::Sample) -> Result<Vec<u8>, Failure> {
-    let data = sample.buffer().and_then(|it| it.map_readable().ok());
-    let data = data.ok_or_else(|| internal("an image cannot be read"))?;
-    Ok(data.to_vec())
+    let image = image.ok_or_else(|| internal("the image encoder produced no image"))?;
+    Ok(sample_bytes(&image)?.to_vec())
 }
 
 #[cfg(test)]

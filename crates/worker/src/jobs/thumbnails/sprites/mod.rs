@@ -4,7 +4,6 @@ pub mod pipeline;
 
 use std::sync::Arc;
 
-use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::{VideoFormat, VideoFrameRef, VideoInfo};
 use parking_lot::Mutex;
@@ -14,7 +13,7 @@ use protocol::media::{FrameRate, Resolution};
 use protocol::worker::Cells;
 
 use super::image::{self, Format};
-use crate::base::pipeline::{Running, internal, sample_time};
+use crate::base::pipeline::{Running, filter_buffers, internal, sample_time};
 use crate::stage::{self, JPEG};
 use crate::write::output::Output;
 
@@ -63,18 +62,8 @@ impl SpriteCapture {
         });
 
         let every = u64::from(cells.every_frames.max(1));
-        let filter = running.pad(FILTER, "src")?;
-        filter.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-            if info
-                .buffer()
-                .is_some_and(|it| frame_number(it, rate).is_multiple_of(every))
-            {
-                gst::PadProbeReturn::Ok
-            } else {
-                // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
-                // twice (see `frame_range::install`).
-                gst::PadProbeReturn::Handled
-            }
+        filter_buffers(&running.pad(FILTER, "src")?, move |_, buffer| {
+            frame_number(buffer, rate).is_multiple_of(every)
         });
 
         let in_sink = Arc::clone(&capture);
