@@ -2,7 +2,7 @@
 
 import { appendFileSync, statSync, writeFileSync } from "node:fs";
 
-/** `kbps` as in cluster.toml, and `mostKbps` as `crates/worker/src/encoder.rs` passes it on to x264. */
+/** `kbps` as in cluster.toml, and `mostKbps` as `crates/worker/src/encode/encoder.rs` passes it on to x264. */
 export const RUNGS = [
   { name: "1080p", size: "1920x1080", kbps: 5000, mostKbps: 4850 },
   { name: "720p", size: "1280x720", kbps: 2800, mostKbps: 2632 },

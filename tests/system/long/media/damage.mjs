@@ -10,7 +10,7 @@
 // @short --videos 1
 // @seconds 20
 // @covers node/storage/src/blob node/api/src/library/original.rs node/render/src/runner crates/worker/src/jobs/probe
-// @covers crates/worker/src/video
+// @covers crates/worker/src/decode crates/worker/src/stage
 
 import { chmod, open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

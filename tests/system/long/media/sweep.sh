@@ -5,7 +5,7 @@
 # @setup test nextest
 # @build none
 # @seconds 200
-# @covers crates/worker/src/video crates/worker/src/jobs/probe crates/container/src/image_metadata crates/worker/tests/media/sweep
+# @covers crates/worker/src/decode crates/worker/src/stage crates/worker/src/jobs/probe crates/container/src/image_metadata crates/worker/tests/media/sweep
 set -euo pipefail
 
 REELMESH_FULL_SWEEP=1 tests/support/rust-test.sh --package worker --test media sweep::
