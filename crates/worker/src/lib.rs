@@ -2,6 +2,9 @@
 //!
 //! It is the only user of GStreamer. For each task, a process reads a request from standard
 //! input, writes events to standard output, and writes files to the folder given in the request.
+//!
+//! A frame goes one way through the floors, and each floor uses only those before it: [`base`],
+//! [`source`], [`decode`], [`stage`], [`encode`], [`write`](mod@write), `verify` and [`jobs`].
 
 pub mod base;
 pub mod decode;
@@ -22,6 +25,8 @@ use std::time::{Duration, Instant};
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::job::Progress;
 use protocol::worker::{self, Event, Output, Request, Supply, Task};
+
+use crate::base::pipeline::{WARNINGS, internal};
 
 /// Interval between progress events. Each one renews the job's lease in the parent and updates the
 /// progress bar.
@@ -46,7 +51,7 @@ pub fn replace_race_workaround(replacement: fn(&gst::Element)) {
 /// For tests: applies the worker's workarounds to the video decoders in `pipeline`.
 #[doc(hidden)]
 pub fn prepare_decoders(pipeline: &gst::Pipeline) {
-    decode::decoders::prepare(pipeline);
+    decode::decoders::prepare(gst::prelude::Cast::upcast_ref(pipeline));
 }
 
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
@@ -95,7 +100,7 @@ pub fn main() -> ExitCode {
 
         // Each job's log gets its own first errors and warnings.
         decode::decoder_errors::reset_count();
-        base::pipeline::WARNINGS.store(0, Ordering::Relaxed);
+        WARNINGS.store(0, Ordering::Relaxed);
         base::parser_log::reset();
     }
 }
@@ -111,9 +116,9 @@ fn claim_stdout() -> io::Result<File> {
 /// Runs one task. Also returns whether another can follow.
 fn serve(events: &mut File) -> Result<(Output, bool), Failure> {
     let request: Request = worker::read_frame(&mut io::stdin().lock())
-        .map_err(|error| base::pipeline::internal(&error.to_string()))?
-        .ok_or_else(|| base::pipeline::internal("no request was received"))?;
-    let broken = |error: &dyn std::fmt::Display| base::pipeline::internal(&error.to_string());
+        .map_err(|error| internal(&error.to_string()))?
+        .ok_or_else(|| internal("no request was received"))?;
+    let broken = |error: &dyn std::fmt::Display| internal(&error.to_string());
     let supply = worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
     let shared_events = || events.try_clone().map_err(|error| broken(&error));
     let is_shared = matches!(supply, Some(Supply::Requests));
@@ -140,7 +145,7 @@ fn serve(events: &mut File) -> Result<(Output, bool), Failure> {
         None => None,
     };
     let is_stream_copy =
-        matches!(&request.task, Task::Subclip(task) if jobs::subclip::is_stream_copy(task));
+        matches!(&request.task, Task::File(task) if jobs::file::is_stream_copy(task));
     if !is_stream_copy && !matches!(request.task, Task::Inspect(_)) {
         // These tasks skip this step, because loading GStreamer takes longer than most of them.
         init_gstreamer()?;
@@ -207,7 +212,7 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
         }
         Task::Ladder(task) => match (&task.proxy, gpu) {
             (Some(proxy), None) => {
-                jobs::shared_decode::run(task, proxy, request, &output, &mut progress)?
+                jobs::file::shared_decode::run(task, proxy, &request.input, &output, &mut progress)?
             }
             // After a failure on a GPU, the node tries software first.
             _ => jobs::fallback::run_piece(gpu.is_none(), &output, &mut progress, &|progress| {
@@ -221,22 +226,16 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
         Task::Subtitles(task) => {
             jobs::subtitles::run(task, &request.input, &output, &mut progress)?
         }
-        Task::Subclip(task) => jobs::subclip::run(
-            task,
-            gpu,
-            &request.input,
-            &request.filename,
-            &output,
-            &mut progress,
-        )?,
-        Task::Proxy(task) => jobs::proxy::run(
-            task,
-            gpu,
-            &request.input,
-            &request.filename,
-            &output,
-            &mut progress,
-        )?,
+        Task::File(task) => {
+            let (input, output) = (&*request.input, &output);
+            jobs::file::Job {
+                task,
+                gpu,
+                input,
+                output,
+            }
+            .run(&mut progress)?
+        }
         Task::StringoutPiece(task) => {
             jobs::fallback::run_piece(true, &output, &mut progress, &|progress| {
                 jobs::stringout::run(task, &request.input, &output, progress)
@@ -259,9 +258,7 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             return Ok(Output::Image);
         }
         Task::Engine(_) => {
-            return Err(base::pipeline::internal(
-                "the sandbox did not start the engine",
-            ));
+            return Err(internal("the sandbox did not start the engine"));
         }
         Task::Hardware { gpus } => return Ok(jobs::gpu::trial::run(*gpus, &mut progress)),
         Task::GpuReport(gpu) => {
@@ -272,15 +269,6 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
         manifest
             .bad_frames
             .extend(sequence.bad_frames(&request.task));
-    }
-    if let Some(piece) = &mut manifest.piece {
-        let fingerprints = request.task.fingerprints(&request.filename);
-        piece.fingerprint = manifest
-            .frames
-            .map_or(fingerprints.audio, |_| fingerprints.video);
-    }
-    if request.task.is_join() {
-        jobs::file_pieces::complete(&mut manifest, &output)?;
     }
     output.finish(&manifest)?;
     Ok(Output::Manifest)
@@ -328,7 +316,7 @@ impl ProgressThrottle {
 }
 
 fn send_event(events: &mut File, event: &Event) -> Result<(), Failure> {
-    worker::write_frame(events, event).map_err(|error| base::pipeline::internal(&error.to_string()))
+    worker::write_frame(events, event).map_err(|error| internal(&error.to_string()))
 }
 
 /// Writes a line to standard error, which the parent adds to the job's log.
@@ -343,7 +331,7 @@ fn panic_failure(panic: &(dyn std::any::Any + Send)) -> Failure {
         .copied()
         .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
         .unwrap_or("panic without a message");
-    base::pipeline::internal(text)
+    internal(text)
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ use super::{Error, audio, camera_raw, matroska_time, read_index};
 use crate::base::cpu_wait::Timeout;
 use crate::base::parser_log::{IGNORED, OrFallBack as _};
 use crate::base::pipeline::{
-    FailureSlot, Pipeline, Running, caps_of, chain, element, internal, pad_of, undecodable,
+    FailureSlot, Pipeline, Running, caps_of, chain, element, internal, on_buffer, undecodable,
     unlinked, wake,
 };
 
@@ -54,17 +54,13 @@ pub(crate) fn check(container: &str) -> Result<(), Error> {
     Container::named(container).map(drop)
 }
 
-/// The elements that read the file at `path` with `patches`, and demux it.
-pub(crate) fn describe(
-    path: &Path,
-    container: &str,
-    patches: Vec<Patch>,
-) -> Result<Pipeline, Error> {
+/// The elements that read the file at `path`, and demux it.
+pub(crate) fn describe(path: &Path, container: &str) -> Result<Pipeline, Error> {
     let demuxer = element(Container::named(container)?.demuxer).named(Pipeline::DEMUX);
     Ok(chain![
-        file(path).on_build(move |source| patch(source, patches.clone())),
+        file(path),
         demuxer.with_workaround(audio::prepare_parser),
-        unlinked(),
+        unlinked()
     ])
 }
 
@@ -78,7 +74,8 @@ pub(crate) fn open(
     selection: Selection,
     patches: Vec<Patch>,
 ) -> Result<Running, Failure> {
-    let running = Running::build(&chain![describe(path, container, patches)?, description])?;
+    let running = Running::build(&chain![describe(path, container)?, description])?;
+    patch(&running, patches)?;
     running
         .element(Pipeline::SOURCE)?
         .set_property("blocksize", BLOCK_BYTES);
@@ -138,7 +135,9 @@ pub(super) fn track_caps(
     container: &str,
     patches: Vec<Patch>,
 ) -> Result<Vec<(Option<u32>, gst::Caps)>, Failure> {
-    let running = Running::build(&describe(path.as_ref(), container, patches)?)?;
+    let running = Running::build(&describe(path.as_ref(), container)?)?;
+    patch(&running, patches)?;
+
     let tracks = Arc::new(Mutex::new(Vec::new()));
     let is_complete = Arc::new(AtomicBool::new(false));
 
@@ -313,23 +312,19 @@ pub(crate) fn track_number(pad: &gst::Pad) -> Option<u32> {
     pad.name().rsplit('_').next()?.parse().ok()
 }
 
-/// Replaces bytes of the file that `source` reads.
-pub(super) fn patch(source: &gst::Element, patches: Vec<Patch>) -> Result<(), Failure> {
+/// Replaces bytes of the file that `running` reads.
+pub(crate) fn patch(running: &Running, patches: Vec<Patch>) -> Result<(), Failure> {
     if patches.is_empty() {
         return Ok(());
     }
-    let pad = pad_of(source, "src")?;
-    let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::PULL | gst::PadProbeType::PUSH;
-    pad.add_probe(mask, move |_, info| {
-        if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data {
-            let offset = buffer.offset();
-            if demux_patch::touches(&patches, offset, buffer.size() as u64)
-                && let Ok(mut bytes) = buffer.make_mut().map_writable()
-            {
-                demux_patch::apply(&patches, offset, &mut bytes);
-            }
+
+    on_buffer(&running.pad(Pipeline::SOURCE, "src")?, move |_, buffer| {
+        let offset = buffer.offset();
+        if demux_patch::touches(&patches, offset, buffer.size() as u64)
+            && let Ok(mut bytes) = buffer.make_mut().map_writable()
+        {
+            demux_patch::apply(&patches, offset, &mut bytes);
         }
-        gst::PadProbeReturn::Ok
     });
     Ok(())
 }

@@ -174,10 +174,7 @@ impl<'a> Input<'a> {
         let codec = self.probe.video.codec.clone();
         let running = self.demux(description, Selection::Video { codec }, Vec::new())?;
         if let Some(bytes) = &self.probe.found.lead_in.cut_off_bytes {
-            demux::patch(
-                &running.element(Pipeline::SOURCE)?,
-                vec![ts_end::hide(bytes)],
-            )?;
+            demux::patch(&running, vec![ts_end::hide(bytes)])?;
         }
 
         demuxed_video::install(&running, self.probe)?;

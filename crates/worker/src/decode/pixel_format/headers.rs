@@ -3,6 +3,7 @@
 use protocol::media::isobmff::Reader;
 
 use super::{Model, PixelFormat, ffv1};
+use crate::base::pipeline::codec_data;
 
 impl PixelFormat {
     /// The format of the coded `frame`, whose stream has `caps`. `None` if neither states it.
@@ -13,11 +14,7 @@ impl PixelFormat {
             "image/png" => png(frame),
             "image/x-j2c" | "image/x-jpc" => jpeg2000(frame),
             "video/x-cineform" => cineform_bayer(frame),
-            "video/x-ffv" => {
-                let record = fields.get::<gst::Buffer>("codec_data").ok();
-                let record = record.and_then(|record| record.into_mapped_buffer_readable().ok());
-                ffv1::pixel_format(record.as_deref(), frame)
-            }
+            "video/x-ffv" => ffv1::pixel_format(codec_data(caps).as_deref(), frame),
             _ => parsed(fields),
         }
     }

@@ -7,6 +7,7 @@ use gst_video::{VideoFormat, VideoInfo};
 use parking_lot::Mutex;
 
 use super::{Model, headers};
+use crate::base::pipeline::{filter_buffers, on_buffer};
 
 /// Alpha, red, green and blue, in the machine's byte order.
 type Pixel = [[u8; 2]; 4];
@@ -22,26 +23,21 @@ pub(super) fn install(decoder: &gst::Element, repair: Repair) {
 
     let coded: Arc<Mutex<Option<gst::Buffer>>> = Arc::default();
     let newest = Arc::clone(&coded);
-    input.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        *newest.lock() = info.buffer().cloned();
-        gst::PadProbeReturn::Ok
+    on_buffer(&input, move |_, buffer| {
+        *newest.lock() = Some(buffer.clone())
     });
 
-    output.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+    filter_buffers(&output, move |pad, buffer| {
         let video = pad
             .current_caps()
             .and_then(|caps| VideoInfo::from_caps(&caps).ok());
-        if video.is_none_or(|video| video.format() != VideoFormat::Argb64) {
-            return gst::PadProbeReturn::Ok;
-        }
-
-        let repaired = info.buffer_mut().and_then(|buffer| {
+        let mut repaired = || {
             let frame = coded.lock().take()?.into_mapped_buffer_readable().ok()?;
             let mut bytes = buffer.make_mut().map_writable().ok()?;
             let (samples, _) = bytes.as_mut_slice().as_chunks_mut::<2>();
             repair(frame.as_slice(), samples.as_chunks_mut::<4>().0)
-        });
-        repaired.map_or(gst::PadProbeReturn::Handled, |()| gst::PadProbeReturn::Ok)
+        };
+        video.is_none_or(|video| video.format() != VideoFormat::Argb64) || repaired().is_some()
     });
 }
 

@@ -2,18 +2,14 @@
 //!
 //! This includes the video's own tracks and those of its synced audio recording.
 
-use container::mp4::cut::{Cut, TrackCut};
-use container::mp4::mov_tracks::{self, PcmFormat};
-use container::mp4::movie::Movie;
+use container::mp4::mov_tracks::PcmFormat;
 use protocol::failure::Failure;
 use protocol::media::probe::AudioTrack;
 use protocol::media::{FrameRange, FrameRate};
-use protocol::worker::Recording;
 
 use super::pcm::{self, Excerpt, PcmTrack, PcmTrackPlan, pcm_track_plans};
 use crate::base::pipeline::internal;
 use crate::source::Input;
-use crate::source::original::Original;
 use crate::write::output::Output;
 
 /// The range of a video that is exported.
@@ -82,20 +78,6 @@ impl ExportAudio {
         self.tracks.push((facts.clone(), samples));
     }
 
-    /// Decodes all tracks of a recording.
-    pub(crate) fn add_recording(
-        &mut self,
-        recording: &Recording,
-        part: Part,
-        scratch: &Output,
-    ) -> Result<(), Failure> {
-        let input = Input::new(&recording.input, &recording.probe);
-        for track in pcm_track_plans(&recording.probe)? {
-            self.add(&track, input, recording.start_ns, part, scratch)?;
-        }
-        Ok(())
-    }
-
     /// The track descriptions for the file's index.
     pub(crate) fn described(&self) -> Vec<(PcmFormat, &AudioTrack)> {
         let format = |plan: &PcmTrackPlan| PcmFormat {
@@ -109,36 +91,7 @@ impl ExportAudio {
             .collect()
     }
 
-    /// Builds an index that contains only these tracks.
-    pub(crate) fn index(&self) -> Vec<u8> {
-        mov_tracks::index(None, &self.described())
-    }
-
     pub(crate) fn samples(&self) -> impl Iterator<Item = &PcmTrack> {
         self.tracks.iter().map(|(_, samples)| samples)
-    }
-
-    /// Appends these tracks to `cut`. `movie` must be parsed from [`ExportAudio::index`].
-    pub(crate) fn behind<'a>(
-        &self,
-        mut cut: Cut<'a>,
-        mut files: Vec<Original>,
-        movie: &'a Movie<'a>,
-    ) -> Result<(Cut<'a>, Vec<Original>), Failure> {
-        for (track, samples) in movie.tracks.iter().zip(self.samples()) {
-            let file = samples.file.try_clone();
-            let file = file.map_err(|error| internal(&error.to_string()))?;
-            files.push(file.into());
-            cut.tracks.push(TrackCut {
-                track,
-                chunks: samples.chunks(files.len() - 1),
-                delay: 0,
-                media_time: 0,
-                shown: cut.duration,
-                shift: 0,
-                parameter_sets: None,
-            });
-        }
-        Ok((cut, files))
     }
 }

@@ -6,6 +6,7 @@ use protocol::media::probe::AudioTrack;
 use super::index::{Audio, Index};
 use super::notices::Notices;
 use super::scan::{Kind, Scan, Stream};
+use crate::base::pipeline::codec_data;
 use crate::decode::elements::is_audio_decodable;
 use crate::source::formats::audio_name;
 
@@ -215,9 +216,7 @@ fn aac_config(caps: &gst::Caps) -> Option<(u32, u16)> {
     if structure.name() != "audio/mpeg" || structure.get::<i32>("mpegversion").ok()? < 4 {
         return None;
     }
-    let config = structure.get::<gst::Buffer>("codec_data").ok()?;
-    let config = config.map_readable().ok()?;
-    aac_header(&config)
+    aac_header(&codec_data(caps)?)
 }
 
 fn aac_header(config: &[u8]) -> Option<(u32, u16)> {

@@ -8,8 +8,7 @@ use protocol::media::Resolution;
 use protocol::media::audio_roles::AudioChoice;
 use protocol::media::field_order::FieldOrderSource;
 use protocol::media::probe::{
-    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
-    Web, display_size,
+    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
 };
 use protocol::media::timecode::Timecode;
 
@@ -62,23 +61,14 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             coded,
             display: display_size(coded, frame.pixel_aspect, 0),
             pixel_aspect: frame.pixel_aspect,
-            rotation: 0,
-            frame_rate: rate,
-            variable_frame_rate: false,
             frames,
             duration_ns,
             bit_depth: frame.bit_depth,
             chroma: frame.chroma.to_owned(),
-            field_order: "progressive".to_owned(),
-            hdr: false,
             colorimetry: String::new(),
             colour: frame.colour,
-            geometry: Geometry::default(),
-            alpha: Alpha::default(),
-            held_frames: 0,
-            resolved_colour: None,
             field_order_source: Some(FieldOrderSource::Bitstream),
-            random_access: true,
+            ..VideoTrack::plain(rate, duration_ns)
         },
         audio: audio.collect::<Result<_, _>>()?,
         timecode: timecode.map(|text| SourceTimecode {

@@ -35,9 +35,7 @@ use container::mxf;
 use container::timing::Timing;
 use protocol::failure::{Failure, FailureCode};
 use protocol::media::fallback::{Fallback, RenderPath};
-use protocol::media::probe::{
-    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking, VideoTrack,
-};
+use protocol::media::probe::{AudioTrack, Colour, Found, Keyframes, Probe, Seeking, VideoTrack};
 use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::worker::Request;
@@ -233,24 +231,15 @@ fn video_track(
         codec: codec.name.to_owned(),
         coded,
         display: coded,
-        pixel_aspect: (1, 1),
-        rotation: 0,
-        frame_rate: timing.frame_rate,
         variable_frame_rate: timing.variable,
         frames,
         duration_ns,
         bit_depth: first_frame.bit_depth,
         chroma: first_frame.chroma.to_owned(),
         field_order: String::new(),
-        hdr: false,
         colour: Colour::default(),
         colorimetry: String::new(),
-        geometry: Geometry::default(),
-        alpha: Alpha::default(),
-        held_frames: 0,
-        resolved_colour: None,
-        field_order_source: None,
-        random_access: true,
+        ..VideoTrack::plain(timing.frame_rate, duration_ns)
     };
     add_notices(notices, &video, timeline.source_frames, scan, stream);
     let source = appearance::Source {

@@ -206,13 +206,15 @@ pub(super) fn scan(
     depth: Depth,
     patches: Vec<Patch>,
 ) -> Result<Scan, Failure> {
-    let running = Running::build(&demux::describe(path, container.name, patches)?)?;
+    let running = Running::build(&demux::describe(path, container.name)?)?;
     let (pipeline, demuxer) = (&running.pipeline, running.element(Pipeline::DEMUX)?);
     let shared = Shared::default();
     if matches!(container.name, "flv" | "ps" | "ts") && depth == Depth::Everything {
         let extent = programme::Extent::Whole;
         shared.lock().is_rewritten = programme::stabilise(&running, path, extent)?;
     }
+    // This comes second, because a rewrite reads its bytes from the file again.
+    demux::patch(&running, patches)?;
 
     if let Some(pad) = demuxer.static_pad("src") {
         attach(pipeline, &pad, &shared, container, depth);

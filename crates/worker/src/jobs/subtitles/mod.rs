@@ -226,7 +226,7 @@ fn read_with_demuxer(
     origin_ns: i64,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Vec<SharedCues>, Failure> {
-    let description = demux::describe(input.as_ref(), &task.probe.container, Vec::new())?;
+    let description = demux::describe(input.as_ref(), &task.probe.container)?;
     let running = Running::build(&description)?;
     let demux = running.element(Pipeline::DEMUX)?;
     let all_cues: Vec<SharedCues> = task

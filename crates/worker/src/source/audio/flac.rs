@@ -2,6 +2,8 @@
 
 use gst::prelude::*;
 
+use crate::base::pipeline::on_buffer;
+
 /// The bit depth in the fourth byte of a frame header. With all bits set, the depth is 32. With
 /// none, it is that of the stream header (RFC 9639, 9.1.4).
 const DEPTH_MASK: u8 = 0x0e;
@@ -11,21 +13,16 @@ const DEPTH_MASK: u8 = 0x0e;
 /// In GStreamer 1.28, the parser stops the stream at a sync code that starts no valid header.
 /// Dropping the packets would hide the gap, and flacdec would put its silence over later audio.
 pub(super) fn blank_damaged_packets(sink: &gst::Pad) {
-    sink.add_probe(gst::PadProbeType::BUFFER, |pad, info| {
+    on_buffer(sink, |pad, buffer| {
         // Without a demuxer, buffers start anywhere in a frame.
         let caps = pad.current_caps();
         let format = caps.as_ref().and_then(|caps| caps.structure(0));
-        if !format.is_some_and(|format| format.has_field("streamheader")) {
-            return gst::PadProbeReturn::Ok;
-        }
-
-        if let Some(buffer) = info.buffer_mut()
+        if format.is_some_and(|format| format.has_field("streamheader"))
             && buffer.map_readable().is_ok_and(|bytes| !is_intact(&bytes))
             && let Ok(mut bytes) = buffer.make_mut().map_writable()
         {
             bytes.as_mut_slice().fill(0);
         }
-        gst::PadProbeReturn::Ok
     });
 }
 

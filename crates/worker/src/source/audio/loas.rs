@@ -8,6 +8,8 @@ use std::sync::{Arc, OnceLock};
 
 use gst::prelude::*;
 
+use crate::base::pipeline::filter_buffers;
+
 const HEADER_BYTES: usize = 3;
 /// Enough for the part of `StreamMuxConfig` that the parser reads.
 const CONFIG_BYTES: u8 = 24;
@@ -35,13 +37,10 @@ pub(super) fn prime(sink: &gst::Pad, source: &gst::Pad) {
         }
         gst::PadProbeReturn::Ok
     });
-    source.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if let Some((primer, buffer)) = at_source.get().zip(info.buffer())
-            && buffer.map_readable().is_ok_and(|it| it[..] == primer[..])
-        {
-            return gst::PadProbeReturn::Handled;
-        }
-        gst::PadProbeReturn::Ok
+    filter_buffers(source, move |_, buffer| {
+        let is_buffer =
+            |primer: &Vec<u8>| buffer.map_readable().is_ok_and(|it| it[..] == primer[..]);
+        !at_source.get().is_some_and(is_buffer)
     });
 }
 
