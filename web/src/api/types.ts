@@ -142,7 +142,6 @@ export type BurnIn = Body<"BurnIn">;
 export type EditCodec = Body<"EditCodec">;
 export type Preset = Body<"Preset">;
 export type EditProxy = Body<"Proxy">;
-export type ProxyStatus = Body<"ProxyStatus">;
 /** Whether a proxy relinks to its original in edit software. */
 export type Report = Body<"Report">;
 

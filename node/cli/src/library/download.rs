@@ -38,6 +38,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["mp4", "frames", "all"])]
     preset: Option<String>,
     /// Download each video as an MP4 file with H.264 and AAC, remuxed from its largest rendition.
+    /// A video with a LUT or a grade is rendered with them, unless you pass `--rendition`.
     /// `--output` is then a file or a folder, and defaults to the current folder.
     #[arg(long, conflicts_with_all = ["proxies", "frames", "all"])]
     mp4: bool,

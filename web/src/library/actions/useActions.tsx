@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { EXPORT_FORMATS, type DownloadList, type ExportFormat, type Video } from "../../api/types";
 import { useBulkProxies } from "../../editing/edit-proxies/useBulkProxies";
+import { OUTPUT } from "../../editing/formats/strings";
 import { PULL } from "../../editing/pulls/strings";
 import VideoPullDialog from "../../editing/pulls/VideoPullDialog";
 import { FORMATS } from "../../editing/timeline-export/strings";
@@ -31,7 +32,7 @@ import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
 import { addToStringout } from "../../editing/stringouts/add";
 import { inPlayOrder } from "../playOrder";
 import { MARKS } from "../../playback/strings";
-import { hasMp4, mp4Url } from "../downloads/mp4";
+import { hasLook, hasMp4, mp4Url } from "../downloads/mp4";
 import { rate, STARS } from "../rating/rate";
 import { RATING } from "../rating/strings";
 import { LIBRARY } from "../strings";
@@ -142,6 +143,8 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const downloadMp4 = () =>
     run("download", async () => {
       await downloadEach(remuxable.map(({ id }) => ({ url: mp4Url(id), name: "" })));
+      const lacking = remuxable.filter(hasLook).length;
+      if (lacking > 0) notify(OUTPUT.lackLut(lacking), { tone: "warn" });
       return SELECTION.downloading(remuxable.length);
     });
   const downloadFolder = () =>
