@@ -15,6 +15,7 @@ use crate::editing::file::{Choice, File, Files, Reference, Status};
 use crate::editing::stringout::timeline::hash;
 use crate::library::video::Video;
 use crate::render::generation::{Generation, Stage};
+use crate::render::job::State;
 use crate::render::plan::file::Tuning;
 use crate::sequence::switch::Change;
 
@@ -155,31 +156,43 @@ impl Catalog {
         }
     }
 
-    pub(super) fn store_all_specs(&mut self) {
+    pub(super) fn store_all_specs(&mut self, context: &mut Context) {
         let files = self.generations().map(|generation| generation.id).collect();
-        self.store_specs(files);
+        self.store_specs(context, files);
     }
 
     /// Gives those of `files` that are from an earlier format level the specification that they would
     /// have now, so that nothing replaces them. Marks the ones that may not match it.
-    pub(crate) fn store_specs(&mut self, files: Vec<GenerationId>) {
-        for id in files {
-            let old = self.generation(id).filter(|generation| {
-                let is_file = generation.is_of_subclip() || generation.is_of_proxy();
-                is_file && generation.file.is_none() && generation.stage != Stage::Retired
-            });
-            let Some(old) = old.filter(|_| self.level.stores_specs()) else {
-                continue;
-            };
-            let Some(file) = self.migrated(old) else {
-                continue;
-            };
+    pub(crate) fn store_specs(&mut self, context: &mut Context, mut files: Vec<GenerationId>) {
+        files.retain(|id| {
+            self.generation(*id).is_some_and(|it| {
+                let is_file = it.is_of_subclip() || it.is_of_proxy();
+                let lacks_spec = it.file.is_none() && self.level.stores_specs();
+                is_file && lacks_spec && it.stage != Stage::Retired
+            })
+        });
 
-            let generation = Generation {
-                file: Some(Box::new(file)),
-                ..(**old).clone()
-            };
-            self.load_generation(generation);
+        for id in files {
+            self.restart_pieces(context, id);
+            if let Ok(mut generation) = self.generation_or_refuse(id) {
+                generation.file = self.migrated(&generation).map(Box::new);
+                self.load_generation(generation);
+            }
+        }
+    }
+
+    /// Discards the pieces of an unfinished file, because they have another format.
+    fn restart_pieces(&mut self, context: &mut Context, file: GenerationId) {
+        let join = self.job_of_file(file).filter(|job| job.join.is_some());
+        let Some(mut job) = join.map(|job| (**job).clone()) else {
+            return;
+        };
+
+        self.discard_pieces(context, file);
+        if matches!(job.state, State::Running { .. }) {
+            job.join = None;
+            job.wait(context.at);
+            self.put_job(context, job);
         }
     }
 
@@ -197,7 +210,7 @@ impl Catalog {
 
         Some(File {
             is_unverified: is_misfiled || (has_started && is_doubtful),
-            is_one_job: has_started && file.split.is_none(),
+            is_one_job: false,
             spec,
         })
     }

@@ -39,6 +39,6 @@ impl Catalog {
         self.disable_orphans(context);
         self.restrict_all_subclips();
         self.reword_texts();
-        self.store_all_specs();
+        self.store_all_specs(context);
     }
 }

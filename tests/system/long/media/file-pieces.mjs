@@ -1,5 +1,5 @@
 // Renders long proxies and a subclip in pieces on pool workers, while the workers and the leader are killed and a piece
-// is lost. Each proxy must have the bytes of one that a single node renders as one job.
+// is lost. Each proxy must have the bytes of one that a single node renders undisturbed.
 //
 //   node tests/system/long/media/file-pieces.mjs PROGRAM [--seconds 300] [--kills 12] [--short]
 //
@@ -77,12 +77,11 @@ async function download(from, path) {
 }
 
 /** The hash of the proxy that a single node renders. */
-async function renderAsOneJob() {
+async function renderOnOneNode() {
   const single = await FarmCluster.create(program, ["single"], SETTINGS);
   await single.form();
   const { id } = await single.waitUntilReady(await single.send(source));
   const path = await createProxy(single, id);
-  assert.deepEqual((await single.jobs(id)).filter(isFilePiece), []);
 
   await waitUntilRendered(single, path);
   const hash = sha256(await download(single, path));
@@ -92,12 +91,18 @@ async function renderAsOneJob() {
 
 launchWorkers();
 const video = await cluster.send(source);
-const [expectedHash, { start_timecode }] = await Promise.all([renderAsOneJob(), cluster.waitUntilReady(video)]);
+const [expectedHash, { start_timecode }] = await Promise.all([renderOnOneNode(), cluster.waitUntilReady(video)]);
 assert.equal(start_timecode, TIMECODE);
 
 /** The jobs that a file's own job joins, including its audio. */
 const partsOfFile = async () =>
   (await cluster.jobs(video)).filter((job) => isFilePiece(job) || job.kind === "proxy-audio");
+
+/** Waits until the leader has split the newest file, and returns its parts. */
+async function plannedParts() {
+  await until("the file is split", async () => (await partsOfFile()).length > 1);
+  return partsOfFile();
+}
 
 /** The parts that the catalogue knows to be in the origin. */
 async function publishedParts() {
@@ -159,7 +164,7 @@ function foldersOfPieces() {
 
 async function assertProxy(path) {
   await waitUntilRendered(cluster, path);
-  assert.equal(sha256(await download(cluster, path)), expectedHash, "the proxy equals that of a single job");
+  assert.equal(sha256(await download(cluster, path)), expectedHash, "the proxy equals that of a single node");
   assert.deepEqual(await partsOfFile(), []);
 }
 
@@ -176,7 +181,7 @@ async function killLeader() {
 async function surviveKills() {
   say("A proxy survives the kills of its workers and of the leader.");
   const path = await createProxy(cluster, video);
-  const parts = await partsOfFile();
+  const parts = await plannedParts();
   const pieces = parts.filter(isFilePiece).length;
   assert.ok(pieces >= options.seconds / 12, `the proxy has only ${pieces} pieces`);
 
@@ -207,7 +212,7 @@ async function loseOnePiece() {
   say("A piece that is deleted from the origin is the only one that is rendered again.");
   const earlier = foldersOfPieces();
   const path = await createProxy(cluster, video);
-  const parts = await partsOfFile();
+  const parts = await plannedParts();
   await freezeAfter(2);
 
   const lost = (await publishedParts()).find(isFilePiece);
@@ -239,7 +244,7 @@ async function encodeSubclip() {
   // Neither end is at a keyframe.
   const [first, end] = [7, options.seconds * FRAME_RATE - 11];
   const path = await createEncodedSubclip(cluster, video, first, end);
-  assert.ok((await partsOfFile()).length > 1, "the subclip is rendered in pieces");
+  await plannedParts();
   await waitUntilRendered(cluster, path);
 
   const file = join(cluster.folder, "subclip.mp4");

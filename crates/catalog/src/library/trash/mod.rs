@@ -469,7 +469,7 @@ impl Catalog {
                 Part::Stroke(stroke) => self.put_stroke(stroke),
             }
         }
-        self.store_specs(self.generation_ids_of_video(id));
+        self.store_specs(context, self.generation_ids_of_video(id));
         if let Some(charge) = charge {
             self.load_charge(charge);
         }

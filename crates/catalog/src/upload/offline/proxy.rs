@@ -173,7 +173,7 @@ impl Catalog {
         }
         self.put_generation(context, file);
         self.put_proxy(context, record_of(pending));
-        self.store_specs(vec![pending.generation]);
+        self.store_specs(context, vec![pending.generation]);
         true
     }
 

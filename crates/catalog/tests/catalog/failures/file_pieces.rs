@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use std::sync::Arc;
 
+use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::origin::{OriginCommand, Plan, Step};
 use catalog::command::{AssignJob, CreateSubclip, LoseUnit};
@@ -252,6 +253,18 @@ fn a_long_file_never_starts_before_its_plan_and_a_short_one_needs_none() {
         assert_eq!(plan(&view, at_ms(0)).iter().any(is_split), is_long);
         assert_eq!(view.waiting.contains_key(&farm.join().id), !is_long);
     }
+}
+
+#[test]
+fn the_upgrade_joins_no_pieces_of_the_previous_release() {
+    let mut farm = Farm::of(FormatLevel::new(6), 2, 3001);
+    farm.render(&farm.pieces()[..3]);
+
+    let (to, nodes) = (FormatLevel::new(7), [NodeId(1), NodeId(2)].into());
+    farm.apply(Command::RaiseLevel(RaiseLevel { to, nodes }));
+
+    assert!(farm.pieces().len() > 3 && farm.unfinished_pieces() == farm.pieces());
+    assert!(!farm.0.catalog.is_outdated(farm.file()));
 }
 
 #[test]
