@@ -351,25 +351,6 @@ impl<'a> Cut<'a> {
         }
         Ok(None)
     }
-
-    /// Returns a video-only cut with an extended duration. The caller must count frames to stop at
-    /// the right one.
-    ///
-    /// The duration is extended because GStreamer 1.22 outputs nothing if an edit's media time
-    /// exceeds the duration of the movie.
-    #[must_use]
-    pub fn video_frames(&self) -> Self {
-        let mut track = self.tracks[self.main_video].clone();
-        track.shown = self.duration.saturating_add(track.media_time);
-        Self {
-            timescale: self.timescale,
-            duration: track.shown,
-            tracks: vec![track],
-            main_video: 0,
-            begins_with_key: self.begins_with_key,
-            source: None,
-        }
-    }
 }
 
 impl<'a> TrackCut<'a> {

@@ -15,7 +15,7 @@ use protocol::worker::FileTask;
 use super::seam::SeamCheck;
 use crate::base::pipeline::internal;
 use crate::encode::file::FileEncoder;
-use crate::write::file::read_moov;
+use crate::source::read_index;
 use crate::write::output::Output;
 
 /// Checks that the file of `manifest` has the frames of `task`, the right timecode and every audio
@@ -31,7 +31,8 @@ pub(crate) fn check_index(
     let object = object.ok_or_else(|| internal("a manifest has no file"))?;
     // With a layout, the stored bytes still start with the index and the timecode.
     let mut file = output.open(object)?;
-    let moov = read_moov(&mut file).map_err(mismatch)?;
+    let moov = read_index(&output.path(object)).map_err(mismatch)?;
+    let moov = moov.ok_or_else(|| mismatch("it has no index"))?;
     let movie = Movie::parse(&moov).map_err(mismatch)?;
     let video = movie
         .video()

@@ -1,10 +1,6 @@
-//! Writes an MP4 or MOV file from the samples in other files, and reads and builds indexes.
-
-use std::io::{Read, Seek, SeekFrom};
+//! Writes an MP4 or MOV file from the samples in other files, and builds indexes.
 
 use container::mp4::cut;
-use container::mp4::layout::Layout;
-use container::mp4::moov::Moov;
 use container::mp4::movie::Movie;
 use container::mp4::write::FileLayout;
 use protocol::failure::{Failure, FailureClass, FailureCode};
@@ -78,17 +74,6 @@ pub(crate) fn index_of(timescale: u32, media: &cmaf::Media<'_>) -> Result<Vec<u8
 /// Parses an index that this job has built.
 pub(crate) fn parse_movie(moov: &[u8]) -> Result<Movie<'_>, Failure> {
     Movie::parse(moov).map_err(|error| internal(&error.to_string()))
-}
-
-/// Reads the content of a file's `moov` box. What follows it can be truncated.
-pub(crate) fn read_moov(file: &mut (impl Read + Seek)) -> Result<Vec<u8>, String> {
-    let to_text = |error: std::io::Error| error.to_string();
-    let size_bytes = file.seek(SeekFrom::End(0)).map_err(to_text)?;
-    let layout = Layout::scan(file, size_bytes).map_err(to_text)?;
-    let moov = layout
-        .required_moov()
-        .and_then(|range| Moov::read(file, &range));
-    Ok(moov.map_err(|error| error.to_string())?.bytes)
 }
 
 /// Converts a cut error to an input failure, which is not retried because it would fail again.

@@ -13,9 +13,10 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::worker::FileTask;
 
-use super::file::{cannot_cut, read_moov};
+use super::file::cannot_cut;
 use crate::base::parser_log;
 use crate::source::original::Original;
+use crate::source::read_index;
 use crate::source::sample_reader::unreadable;
 
 /// Computes the layout of the file for `cut`, and the fields of its manifest about metadata. It
@@ -62,7 +63,8 @@ fn read(
     let mut source = Original::open(input)?;
     let mut metadata;
     if probe.has_sample_index() {
-        metadata = of_movie(&mut source, cut, files.len())?;
+        let moov = read_index(input)?.unwrap_or_default();
+        metadata = of_movie(&mut source, &moov, cut, files.len())?;
         files.push(source);
     } else {
         metadata = Metadata::of_other(&probe.found.recording, &mut source)?;
@@ -81,12 +83,16 @@ fn read(
 }
 
 /// Reads the metadata of an MP4 or MOV file, and adds its data tracks to `cut` as those of `file`.
-fn of_movie(source: &mut Original, cut: &mut Cut<'_>, file: usize) -> io::Result<Metadata> {
+fn of_movie(
+    source: &mut Original,
+    moov: &[u8],
+    cut: &mut Cut<'_>,
+    file: usize,
+) -> io::Result<Metadata> {
     let size_bytes = source.seek(SeekFrom::End(0))?;
     let layout = Layout::scan(source, size_bytes)?;
     let meta = layout.read_meta(source, &mut parser_log::skipped)?;
-    let moov = read_moov(source).unwrap_or_default();
-    let Ok(movie) = Movie::parse(&moov) else {
+    let Ok(movie) = Movie::parse(moov) else {
         // A demuxer has read the frames. The loss is reported instead of the parser's error.
         let mut metadata = Metadata::default();
         metadata.lose("all metadata");

@@ -179,22 +179,6 @@ pub(crate) struct Excerpt {
     pub(crate) seeks: bool,
 }
 
-/// Like [`decode_excerpt`], without seeking.
-pub(crate) fn decode(
-    task: &PcmTrackPlan,
-    length: u64,
-    begins_ns: i64,
-    input: Input<'_>,
-    folder: &Output,
-) -> Result<PcmTrack, Failure> {
-    let excerpt = Excerpt {
-        begins_ns,
-        length,
-        seeks: false,
-    };
-    decode_excerpt(task, excerpt, input, folder)
-}
-
 /// Decodes an excerpt of a track of `input` into a file in `folder`.
 pub(crate) fn decode_excerpt(
     task: &PcmTrackPlan,

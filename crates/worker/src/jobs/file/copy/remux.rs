@@ -8,9 +8,9 @@ use std::fs::File;
 use std::sync::Arc;
 
 use container::image_metadata::{CodecSetup, StaticHdr};
-use container::mp4::cut::{self, Cut, TrackCut};
+use container::mp4::cut::{Cut, TrackCut};
 use container::mp4::fourcc;
-use container::mp4::mov_tracks::{self, Coding};
+use container::mp4::mov_tracks::{self, Coding, VideoDescription};
 use container::mp4::random_access::FrameIndex;
 use container::mp4::samples::{MAX_FRAMES, Sample};
 use container::mp4::write::{Brand, FileLayout};
@@ -19,13 +19,16 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
-use crate::base::pipeline::{Pipeline, app_sink, caps, chain, codec_data, internal, sample_time};
+use crate::base::pipeline::{
+    Pipeline, app_sink, caps, chain, codec_data, internal, sample_bytes, sample_time,
+};
 use crate::decode::{self, elements::entry};
 use crate::jobs::fallback::Progress;
-use crate::source::Input;
 use crate::source::demuxed_video::keeps_leading_frames;
+use crate::source::sample_reader::unreadable;
 use crate::source::window::Seekable;
-use crate::write::file::{self, VIRTUAL_FILE, parse_movie, read_moov};
+use crate::source::{Input, read_index};
+use crate::write::file::{self, VIRTUAL_FILE, cannot_cut, parse_movie};
 use crate::write::output::{Output, Stream};
 
 /// Reorder window: this many frames after the out point in decoding order can still be displayed
@@ -65,8 +68,8 @@ pub(super) fn video(
         frames,
         scratch: scratch.clone(),
         groups: Vec::new(),
-        coded_frames: Vec::new(),
-        discarded: Discarded::default(),
+        arrived: 0,
+        discarded_until_ns: -1,
         record: None,
         can_copy: true,
         is_done: false,
@@ -74,19 +77,17 @@ pub(super) fn video(
     let sink = Arc::clone(&remuxer);
     running.on_sample(0, move |sample| sink.lock().take(&sample))?;
 
-    let mut reached_end = true;
     running.run(|| {
         let remuxer = remuxer.lock();
-        progress(remuxer.arrived(), read_end);
-        reached_end = !remuxer.is_done;
-        reached_end
+        progress(remuxer.arrived, read_end);
+        !remuxer.is_done
     })?;
     drop(running);
 
     // If the stream has ended, it must have as many frames as the probe has counted, or their numbers
     // don't match.
     let mut remuxer = remuxer.lock();
-    remuxer.can_copy &= !reached_end || remuxer.arrived() == probe.video.frames + leading;
+    remuxer.can_copy &= remuxer.is_done || remuxer.arrived == probe.video.frames + leading;
     remuxer.finish(probe)
 }
 
@@ -102,28 +103,20 @@ fn pipeline(codec: &str) -> Pipeline {
     chain![entry(), parser, samples, app_sink(0, 32)]
 }
 
-/// A coded frame.
-#[derive(Debug, Clone, Copy)]
-struct CodedFrame {
-    at_ns: i64,
-    sync: bool,
-    size: u32,
-}
-
 /// A temporary file with a run of frames that starts with a keyframe.
 struct Group {
     folder: Output,
     stream: Stream,
-    bytes: u64,
-    /// Number of its first frame, in decoding order from the start of the stream.
-    first: u64,
+    /// Their offsets count from the start of the group, and their times are in nanoseconds.
+    samples: Vec<Sample>,
 }
 
-/// Frames that were discarded.
-#[derive(Debug, Default)]
-struct Discarded {
-    coded_frames: u64,
-    latest_ns: Option<i64>,
+impl Group {
+    fn size_bytes(&self) -> u64 {
+        self.samples
+            .last()
+            .map_or(0, |last| last.offset + u64::from(last.size))
+    }
 }
 
 struct Remuxer {
@@ -132,8 +125,10 @@ struct Remuxer {
     frames: FrameRange,
     scratch: Output,
     groups: Vec<Group>,
-    coded_frames: Vec<CodedFrame>,
-    discarded: Discarded,
+    /// Number of frames received so far, including discarded ones.
+    arrived: u64,
+    /// The latest time of a discarded frame.
+    discarded_until_ns: i64,
     /// Parameter sets: the `avcC` or `hvcC` record.
     record: Option<Vec<u8>>,
     can_copy: bool,
@@ -141,180 +136,148 @@ struct Remuxer {
 }
 
 impl Remuxer {
-    /// Number of frames received so far, including discarded ones.
-    fn arrived(&self) -> u64 {
-        self.discarded.coded_frames + self.coded_frames.len() as u64
-    }
-
     fn take(&mut self, sample: &gst::Sample) -> Result<(), Failure> {
-        if !self.can_copy || self.is_done {
-            self.is_done = true;
+        let number = self.arrived;
+        let kept: usize = self.groups.iter().map(|group| group.samples.len()).sum();
+        self.is_done |=
+            number >= self.frames.end.saturating_add(REORDER_FRAMES) || kept >= MAX_FRAMES;
+        if self.is_done {
             return Ok(());
         }
-        let number = self.arrived();
-        if number >= self.frames.end.saturating_add(REORDER_FRAMES)
-            || self.coded_frames.len() >= MAX_FRAMES
-        {
-            self.is_done = true;
-            return Ok(());
-        }
-        let buffer = sample.buffer();
-        let buffer = buffer.ok_or_else(|| internal("a frame has no buffer"))?;
-        let sync = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+
+        let is_delta =
+            |buffer: &gst::BufferRef| buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+        let (data, sync) = (
+            sample_bytes(sample)?,
+            !sample.buffer().is_some_and(is_delta),
+        );
         let record = sample.caps().and_then(codec_data);
-        let at_ns = sample_time(sample).filter(|at| *at >= 0);
-        let at_ns = self.times_ns.as_ref().map_or(at_ns, |times| {
-            let time = times.get(usize::try_from(number).ok()?)?;
-            i64::try_from(*time).ok()
-        });
-        // A stream cannot be copied, and must be decoded instead, if it has no timestamps or its
-        // parameter sets change.
-        let known = self
-            .record
-            .get_or_insert_with(|| record.clone().unwrap_or_default());
-        let (Some(at_ns), true) = (
-            at_ns,
-            record.as_ref() == Some(known) && (number > 0 || sync),
-        ) else {
-            self.can_copy = false;
+        if number == 0 && sync {
+            self.record.clone_from(&record);
+        }
+
+        // A stream must be decoded instead if it starts without a keyframe, has no timestamps, or
+        // changes its parameter sets.
+        let time = self
+            .time_ns(sample)
+            .filter(|_| record.is_some() && record == self.record);
+        let Some((time, size)) = time.zip(u32::try_from(data.len()).ok()) else {
+            (self.can_copy, self.is_done) = (false, true);
             return Ok(());
         };
-        let data = buffer
-            .map_readable()
-            .map_err(|error| internal(&error.to_string()))?;
-        let size = u32::try_from(data.len())
-            .map_err(|_| internal("a coded frame is larger than 4 GiB"))?;
-        if self.begins_group(number, sync) {
-            self.begin(number)?;
-        }
-        let group = self.groups.last_mut();
-        let group = group.ok_or_else(|| internal("a frame arrived before the first GOP"))?;
-        group.stream.write(&data)?;
-        self.coded_frames.push(CodedFrame { at_ns, sync, size });
-        group.bytes += u64::from(size);
-        Ok(())
-    }
 
-    /// Whether frame `number` starts a new group. Nothing is discarded after the in point, so one
-    /// group is enough from there on.
-    fn begins_group(&self, number: u64, sync: bool) -> bool {
-        let Some(open) = self.groups.last() else {
-            return true;
-        };
-        sync && number <= self.frames.start && open.bytes >= GROUP_MIN_BYTES
-    }
-
-    fn begin(&mut self, number: u64) -> Result<(), Failure> {
-        // A group is kept until the second group after it has started: frames displayed before a
-        // keyframe may refer to frames before it.
-        while let [_, second, ..] = self.groups.as_slice() {
-            let count = second.first - self.discarded.coded_frames;
-            self.discarded.coded_frames = second.first;
-            let gone = self
-                .coded_frames
-                .drain(..usize::try_from(count).unwrap_or(0));
-            let latest_ns = gone.map(|frame| frame.at_ns).max();
-            self.discarded.latest_ns = self.discarded.latest_ns.max(latest_ns);
-            self.groups.remove(0).folder.remove()?;
+        // Nothing is discarded after the in point, so one group is enough from there on.
+        let is_full = |open: &Group| open.size_bytes() >= GROUP_MIN_BYTES;
+        let can_split = sync && number <= self.frames.start;
+        if self
+            .groups
+            .last()
+            .is_none_or(|open| can_split && is_full(open))
+        {
+            self.begin_group()?;
         }
 
-        let folder = self.scratch.subfolder(&format!("group{number}"))?;
+        let group = self.groups.last_mut().expect("a group has begun");
+        group.samples.push(Sample {
+            decode_time: 0,
+            time,
+            duration: 1,
+            offset: group.size_bytes(),
+            size,
+            sync,
+        });
+        self.arrived += 1;
+        group.stream.write(&data)
+    }
+
+    fn time_ns(&self, sample: &gst::Sample) -> Option<i64> {
+        match &self.times_ns {
+            Some(times) => i64::try_from(*times.get(usize::try_from(self.arrived).ok()?)?).ok(),
+            None => sample_time(sample).filter(|at| *at >= 0),
+        }
+    }
+
+    /// Keeps the previous group, because frames that are shown before a keyframe can refer to it.
+    fn begin_group(&mut self) -> Result<(), Failure> {
+        if self.groups.len() == 2 {
+            let gone = self.groups.remove(0);
+            let times = gone.samples.iter().map(|sample| sample.time);
+            self.discarded_until_ns = times.fold(self.discarded_until_ns, i64::max);
+            gone.folder.remove()?;
+        }
+
+        let folder = self.scratch.subfolder(&format!("group{}", self.arrived))?;
         self.groups.push(Group {
             stream: folder.stream()?,
             folder,
-            bytes: 0,
-            first: number,
+            samples: Vec::new(),
         });
         Ok(())
     }
 
-    /// Writes the MOV file once all required frames have been received.
+    /// Writes all kept frames to one file with an index.
     fn finish(&mut self, probe: &Probe) -> Result<Option<Remuxed>, Failure> {
-        let before = self.discarded.coded_frames;
-        let mut times: Vec<i64> = self
-            .coded_frames
-            .iter()
-            .map(|coded_frame| coded_frame.at_ns)
-            .collect();
-        times.sort_unstable();
-        let times_increase = times.windows(2).all(|pair| pair[0] < pair[1]);
-        let ordered = match (self.discarded.latest_ns, times.first()) {
-            (Some(latest), Some(first)) => latest < *first,
-            (None, Some(_)) => true,
-            (_, None) => false,
-        };
-        let (count, FrameRange { start, end }) = (times.len() as u64, self.frames);
-        if !(self.can_copy && times_increase && ordered && before <= start && end <= before + count)
-        {
-            return Ok(None);
+        let (mut files, mut parts, mut samples, mut base) = (Vec::new(), Vec::new(), Vec::new(), 0);
+        for group in self.groups.drain(..) {
+            let size_bytes = group.size_bytes();
+            samples.extend(group.samples.iter().map(|sample| Sample {
+                offset: base + sample.offset,
+                ..*sample
+            }));
+            parts.push((files.len(), 0..size_bytes));
+            files.push(
+                group
+                    .folder
+                    .open(&group.stream.finish("frames", "bin")?)?
+                    .into(),
+            );
+            base += size_bytes;
         }
 
-        let Some(mut file) = self.write_movie(probe)? else {
+        // No two frames can have the same time, and none can be shown before a discarded one.
+        let mut times: Vec<i64> = samples.iter().map(|sample| sample.time).collect();
+        times.sort_unstable();
+        let is_ordered =
+            times.first() > Some(&self.discarded_until_ns) && times.is_sorted_by(|a, b| a < b);
+        let (video, count) = (&probe.video, times.len() as u64);
+        let (FrameRange { start, end }, discarded) = (self.frames, self.arrived - count);
+        let can_copy = self.can_copy && is_ordered && discarded <= start && end <= self.arrived;
+        let Some(code) = fourcc::of(video, &CodecSetup::default(), &[]).filter(|_| can_copy) else {
             return Ok(None);
         };
-        let (start, end) = (start - before, end - before);
-        Ok(Some(Remuxed {
-            moov: read_moov(&mut file).map_err(|error| internal(&error))?,
-            file,
-            count,
-            frames: FrameRange { start, end },
-        }))
-    }
 
-    /// Writes all kept frames to one file with an index.
-    fn write_movie(&mut self, probe: &Probe) -> Result<Option<File>, Failure> {
-        let video = &probe.video;
-        let rate = video.frame_rate;
-        let timescale = rate.num();
-        let record = self.record.clone().unwrap_or_default();
-        let Some(code) = fourcc::of(video, &CodecSetup::default(), &[]) else {
-            return Ok(None);
+        let description = VideoDescription {
+            coding: Coding::Copied(code, StaticHdr::default()),
+            size: video.coded,
+            timescale: video.frame_rate.num(),
+            source: probe,
+            colour: video.colour,
+            record: self.record.as_deref(),
         };
-        let coding = Coding::Copied(code, StaticHdr::default());
-        let described = mov_tracks::index(
-            Some(&mov_tracks::VideoDescription {
-                coding,
-                size: video.coded,
-                timescale,
-                source: probe,
-                colour: video.colour,
-                record: Some(&record),
-            }),
-            &[],
-        );
+        let described = mov_tracks::index(Some(&description), &[]);
         let movie = parse_movie(&described)?;
         let track = movie.video().ok_or_else(|| internal("no video track"))?;
 
-        let (mut files, mut pieces) = (Vec::new(), Vec::new());
-        for group in self.groups.drain(..) {
-            let object = group.stream.finish("pictures", "bin")?;
-            pieces.push((files.len(), 0..group.bytes));
-            files.push(group.folder.open(&object)?.into());
-        }
-        let samples = self.coded_frames.iter().scan(0, |end, coded_frame| {
-            Some(Sample {
-                decode_time: 0,
-                time: coded_frame.at_ns,
-                duration: 1,
-                offset: std::mem::replace(end, *end + u64::from(coded_frame.size)),
-                size: coded_frame.size,
-                sync: coded_frame.sync,
-            })
-        });
-        let index = FrameIndex::of_all(samples.collect()).with_frame_duration(rate.den());
-
-        let to_failure = |error: cut::Error| internal(&error.to_string());
-        let shown = self.coded_frames.len() as u64 * u64::from(rate.den());
-        let mut frames =
-            TrackCut::of_frames(track, index.samples(), 0, shown).map_err(to_failure)?;
-        frames.set_file(VIRTUAL_FILE);
-        let layout = FileLayout::of(&Cut::of_video(frames), Brand::Mov, None);
-        let mut layout = layout.map_err(to_failure)?;
-        layout.resolve(VIRTUAL_FILE, &pieces);
+        let ticks = video.frame_rate.den();
+        let index = FrameIndex::of_all(samples).with_frame_duration(ticks);
+        let all = TrackCut::of_frames(track, index.samples(), 0, count * u64::from(ticks));
+        let mut all = all.map_err(cannot_cut)?;
+        all.set_file(VIRTUAL_FILE);
+        let mut layout =
+            FileLayout::of(&Cut::of_video(all), Brand::Mov, None).map_err(cannot_cut)?;
+        layout.resolve(VIRTUAL_FILE, &parts);
 
         let mut stream = self.scratch.stream()?;
         file::write(&layout, &files, &mut stream, &mut |_, _| ())?;
-        let object = stream.finish("import", "mov")?;
-        self.scratch.open(&object).map(Some)
+        let object = stream.finish("remuxed", "mov")?;
+        let moov = read_index(&self.scratch.path(&object)).map_err(|error| unreadable(&error))?;
+
+        let (start, end) = (start - discarded, end - discarded);
+        Ok(Some(Remuxed {
+            file: self.scratch.open(&object)?,
+            moov: moov.unwrap_or_default(),
+            count,
+            frames: FrameRange { start, end },
+        }))
     }
 }
