@@ -7,6 +7,7 @@ use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
+use super::Input;
 use crate::base::pipeline::{self, Pipeline, Running};
 
 /// File extensions of the raw formats.
@@ -39,18 +40,13 @@ pub(crate) fn element(format: &str, path: &str, track: u32) -> Result<gst::Eleme
     source.set("location", path).set("track", track).make()
 }
 
-/// Runs `description` on the given `frames` of a video, or on all frames.
-pub(crate) fn open_video(
+/// Runs `description` on the given `frames` of a video.
+pub(super) fn open_video(
+    input: Input<'_>,
     description: &Pipeline,
-    path: &str,
-    probe: &Probe,
-    frames: Option<FrameRange>,
+    frames: FrameRange,
 ) -> Result<Running, Failure> {
-    let frames = frames.unwrap_or(FrameRange {
-        start: 0,
-        end: probe.video.frames,
-    });
-    let source = element(&probe.container, path, VIDEO_TRACK)?;
+    let source = element(&input.probe.container, input.path, VIDEO_TRACK)?;
     source.set_property("first-frame", frames.start);
     source.set_property("frame-count", frames.len());
     Running::with_source(description, &source)

@@ -84,11 +84,21 @@ pub(crate) fn frame_index(
 
 /// Time of the first displayed frame of `movie` in nanoseconds.
 pub(super) fn video_start(movie: &Movie<'_>) -> Result<i64, Failure> {
-    let to_failure = |error: Error| internal(&error.to_string());
-    let video = movie.video();
-    let video = video.ok_or_else(|| internal("the file has no video track"))?;
-    let shown = Presentation::of(video, movie.timescale).map_err(to_failure)?;
+    let video = video_track(movie)?;
+    let shown = Presentation::of(video, movie.timescale).map_err(invalid_index)?;
     let ticks = i128::from(shown.starts.first().copied().unwrap_or(0));
     let ns = ticks * 1_000_000_000 / i128::from(video.timescale);
     Ok(i64::try_from(ns).unwrap_or(0))
+}
+
+pub(super) fn video_track<'m, 'a>(movie: &'m Movie<'a>) -> Result<&'m Track<'a>, Failure> {
+    movie
+        .video()
+        .ok_or_else(|| internal("the file has no video track"))
+}
+
+/// The probe has accepted the index, so an error in it is a bug.
+#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
+pub(super) fn invalid_index(error: Error) -> Failure {
+    internal(&error.to_string())
 }

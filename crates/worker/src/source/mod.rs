@@ -47,7 +47,7 @@ use container::seek::ts_end;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::fallback::RenderPath;
-use protocol::media::probe::Probe;
+use protocol::media::probe::{Found, Probe, VideoTrack, Web};
 use protocol::media::programme::Programme;
 
 use self::demux::Selection;
@@ -55,6 +55,7 @@ pub use self::error::Error;
 use self::frame_list::FrameList;
 use self::frame_map::Starts;
 pub(crate) use self::index::{Index, frame_index, read_index};
+use self::index::{invalid_index, video_track};
 use self::original::Original;
 use self::sample_reader::{SampleFeed, starts_ns_of, unreadable};
 use self::sequence::Precision;
@@ -123,15 +124,16 @@ impl<'a> Input<'a> {
         description: &Pipeline,
         frames: Option<FrameRange>,
     ) -> Result<(Running, Supplier), Failure> {
-        let (path, probe, precision) = (self.path, self.probe, self.precision);
+        let (probe, end) = (self.probe, self.probe.video.frames);
+        let range = frames.unwrap_or(FrameRange { start: 0, end });
         let running = if probe.is_audio() {
-            placeholder::open(description, &probe.video, frames)?
+            placeholder::open(description, &probe.video, range)?
         } else if probe.sequence().is_some() {
-            sequence::open_video(description, path, probe, frames, precision)?
+            sequence::open_video(self, description, range)?
         } else if probe.is_image_file() {
-            image::open_video(description, path, probe, frames, precision)?
+            image::open_video(self, description, range)?
         } else if camera_raw::is_raw(&probe.container) {
-            camera_raw::open_video(description, path, probe, frames)?
+            camera_raw::open_video(self, description, range)?
         } else if let Some(mut feed) = self.sample_feed(frames)? {
             feed.path = probe.render_path();
             let (running, frames) = feed.open(description)?;
@@ -222,15 +224,13 @@ impl<'a> Input<'a> {
         if let Some(seekable) = Seekable::of(self)? {
             return seekable.starts(frames);
         }
-        let to_failure = |error: container::Error| internal(&error.to_string());
         let Some(index) = self.index()? else {
             let ns = self.blocks()?.starts();
             return Ok(Starts { first: 0, ns });
         };
-        let movie = index.movie().map_err(to_failure)?;
-        let video = movie.video();
-        let video = video.ok_or_else(|| internal("the file has no video track"))?;
-        let ns = starts_ns_of(video, movie.timescale).map_err(to_failure)?;
+        let movie = index.movie().map_err(invalid_index)?;
+        let video = video_track(&movie)?;
+        let ns = starts_ns_of(video, movie.timescale).map_err(invalid_index)?;
         Ok(Starts { first: 0, ns })
     }
 
@@ -246,15 +246,14 @@ impl<'a> Input<'a> {
         if !found.seeking.index.is_empty() && !self.probe.video.variable_frame_rate {
             return Ok(Some(found.keyframes.frames.clone()));
         }
-        let to_failure = |error: container::Error| internal(&error.to_string());
         let Some(index) = self.index()? else {
             return Ok(self.atom()?.map(|atom| atom.frames.keys()));
         };
-        let movie = index.movie().map_err(to_failure)?;
+        let movie = index.movie().map_err(invalid_index)?;
         let Some(video) = movie.video().filter(|video| video.entries() == 1) else {
             return Ok(None);
         };
-        let access = frame_index(video, movie.timescale).map_err(to_failure)?;
+        let access = frame_index(video, movie.timescale).map_err(invalid_index)?;
         Ok(access.map(|access| {
             let mut keys = access.keys();
             keys.sort_unstable();
@@ -274,9 +273,7 @@ impl<'a> Input<'a> {
         let Some(index) = self.index()? else {
             return Ok(None);
         };
-        let movie = index
-            .movie()
-            .map_err(|error| internal(&error.to_string()))?;
+        let movie = index.movie().map_err(invalid_index)?;
         index::video_start(&movie).map(Some)
     }
 
@@ -297,6 +294,22 @@ impl<'a> Input<'a> {
         };
         programme::stabilise(&running, path, extent)?;
         Ok(running)
+    }
+}
+
+/// The probe result of a file that has nothing but `video`.
+pub(crate) fn plain_probe(container: &str, video: VideoTrack) -> Probe {
+    Probe {
+        container: container.to_owned(),
+        web: Web::default(),
+        video,
+        audio: Vec::new(),
+        subtitles: Vec::new(),
+        timecode: None,
+        reel: None,
+        found: Found::default(),
+        notices: Vec::new(),
+        warnings: Vec::new(),
     }
 }
 

@@ -10,16 +10,12 @@ use crate::base::pipeline::{Pipeline, Running, chain, element, raw_video};
 const COLOUR: u32 = 0xff24_282d;
 
 /// Builds the pipeline `description` with a placeholder video as its input. The placeholder has the
-/// format of `video`, and is limited to `frames` if that is given.
+/// format of `video`, and is limited to `frames`.
 pub(crate) fn open(
     description: &Pipeline,
     video: &VideoTrack,
-    frames: Option<FrameRange>,
+    frames: FrameRange,
 ) -> Result<Running, Failure> {
-    let frames = frames.unwrap_or(FrameRange {
-        start: 0,
-        end: video.frames,
-    });
     let source = element("videotestsrc")
         .named(Pipeline::SOURCE)
         .set("pattern", "solid-color")

@@ -17,19 +17,22 @@ use container::mp4::random_access::{FrameIndex, RankedSample};
 use container::mp4::samples::{Presentation, Runs};
 use container::mp4::{annex_b, palette};
 use container::seek::ts;
-use protocol::failure::{Failure, FailureClass, FailureCode};
+use protocol::failure::Failure;
 use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::{FrameRange, FrameRate};
 
 use super::demux::video_caps;
 use super::demuxed_video::coded_pad;
 use super::frame_list::{Expected, FrameList, Start};
+use super::index::{invalid_index, video_track};
 use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
 use super::stored_frames::h264_header;
 use super::{Index, Input};
 use crate::base::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
+pub(crate) use crate::base::pipeline::unreadable;
 use crate::base::pipeline::{Pipeline, Running, app_source, chain, codec_data, internal};
+use crate::base::ticks_to_ns;
 use crate::source::codec::VideoCodec;
 use crate::source::frame_map::Starts;
 use crate::source::raw_rows;
@@ -85,9 +88,10 @@ pub(crate) fn starts_ns_of(video: &Track<'_>, movie_timescale: u32) -> Result<Ve
     let starts = Presentation::of(video, movie_timescale)?.starts;
     let first = starts.first().copied().unwrap_or(0);
     let ns = |start: &i64| {
-        let ticks = u128::try_from(start.saturating_sub(first)).unwrap_or(0);
-        let ns = ticks * 1_000_000_000 / u128::from(video.timescale);
-        u64::try_from(ns).unwrap_or(u64::MAX)
+        ticks_to_ns(
+            start.saturating_sub(first).max(0).unsigned_abs(),
+            video.timescale,
+        )
     };
     Ok(starts.iter().map(ns).collect())
 }
@@ -100,11 +104,8 @@ impl SampleFeed {
         index: &Index,
         frames: Option<FrameRange>,
     ) -> Result<Option<Self>, Failure> {
-        let to_failure = |error: &dyn std::fmt::Display| internal(&error.to_string());
-        let movie = index.movie().map_err(|error| to_failure(&error))?;
-        let video = movie
-            .video()
-            .ok_or_else(|| internal("the file has no video track"))?;
+        let movie = index.movie().map_err(invalid_index)?;
+        let video = video_track(&movie)?;
         // Leave tracks with several sample entries to the demuxer, which signals each change of
         // codec parameters.
         if video.entries() > 1 {
@@ -112,15 +113,14 @@ impl SampleFeed {
             parser_log::fell_back(VIDEO_FROM_START, &reason);
             return Ok(None);
         }
-        let access =
-            super::frame_index(video, movie.timescale).map_err(|error| to_failure(&error))?;
+        let access = super::frame_index(video, movie.timescale).map_err(invalid_index)?;
         let Some(access) = access else {
             return Ok(None);
         };
         let facts = &input.probe.video;
         let starts_ns = facts.variable_frame_rate;
         let starts_ns = starts_ns.then(|| starts_ns_of(video, movie.timescale));
-        let starts_ns = starts_ns.transpose().map_err(|error| to_failure(&error))?;
+        let starts_ns = starts_ns.transpose().map_err(invalid_index)?;
         let mut caps = video_caps(input.path, "mp4", index.patches(Some(&[video.id])))?;
         if let Some(palette) = palette::of(video)
             .or_fall_back("Using the default colour table")
@@ -439,15 +439,6 @@ pub(crate) fn has_idr(mut sample: &[u8], length_bytes: usize) -> bool {
         sample = rest.get(length..).unwrap_or_default();
     }
     false
-}
-
-pub(crate) fn unreadable(error: &std::io::Error) -> Failure {
-    Failure::new(
-        FailureClass::Resource,
-        FailureCode::InputNotRead,
-        "The node could not read the original. The job will be retried.",
-        error.to_string(),
-    )
 }
 
 #[cfg(test)]

@@ -57,14 +57,18 @@ pub(super) fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure
         return undecodable(&detail);
     }
     if error.is::<gst::ResourceError>() {
-        return Failure::new(
-            FailureClass::Resource,
-            FailureCode::InputNotRead,
-            "The node could not read the original. The job will be retried.",
-            detail,
-        );
+        return unreadable(&detail);
     }
     internal(&detail)
+}
+
+pub(crate) fn unreadable(error: &impl ToString) -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        FailureCode::InputNotRead,
+        "The node could not read the original. The job will be retried.",
+        error.to_string(),
+    )
 }
 
 pub(crate) fn undecodable(detail: &str) -> Failure {

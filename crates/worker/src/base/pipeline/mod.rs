@@ -14,7 +14,7 @@ pub use self::description::{
     Element, Pipeline, app_sink, app_source, branch, element, link_to, marker, own_element, queue,
     retag, unlinked,
 };
-pub(crate) use self::failure::{FailureSlot, internal, undecodable};
+pub(crate) use self::failure::{FailureSlot, internal, undecodable, unreadable};
 pub(crate) use self::running::{Running, WARNINGS, wake};
 pub use self::value::{Caps, Value, caps, raw_video};
 

@@ -11,6 +11,7 @@ use container::audio_clock::{SYNC_TOLERANCE_NS, is_jitter, samples_in};
 use parking_lot::Mutex;
 
 use crate::base::pipeline::{Element, audio_info, element, on_buffer, pad_of};
+use crate::base::ticks_to_ns;
 
 /// Matroska and FLV round timestamps to milliseconds.
 const ROUNDING_NS: u64 = 1_500_000;
@@ -66,14 +67,14 @@ struct Run {
 impl GapDetector {
     /// Records the next packet, and returns its exact time if it continues the previous one.
     fn continued_at(&mut self, stamped_ns: Option<u64>, samples: u64, rate: u32) -> Option<u64> {
-        let packet_ns = duration_ns(samples, rate);
+        let packet_ns = ticks_to_ns(samples, rate);
         let follows_loss = stamped_ns.is_some_and(|ns| self.losses.lost_before(ns, packet_ns) > 0);
 
         if let Some(run) = &mut self.run
             && run.rate == rate
             && !follows_loss
         {
-            let end_ns = run.start_ns.saturating_add(duration_ns(run.samples, rate));
+            let end_ns = run.start_ns.saturating_add(ticks_to_ns(run.samples, rate));
             let off_ns = stamped_ns.map_or(0, |ns| ns.abs_diff(end_ns));
             if is_jitter(samples_in(off_ns.cast_signed(), rate).unsigned_abs(), rate) {
                 run.samples += samples;
@@ -88,11 +89,6 @@ impl GapDetector {
         });
         None
     }
-}
-
-fn duration_ns(samples: u64, rate: u32) -> u64 {
-    let ns = u128::from(samples) * 1_000_000_000 / u128::from(rate);
-    u64::try_from(ns).unwrap_or(u64::MAX)
 }
 
 #[derive(Debug, Default)]

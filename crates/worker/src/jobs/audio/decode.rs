@@ -10,6 +10,7 @@ use protocol::worker::{PCM_FILE, PCM_SAMPLE_RATE};
 
 use super::pipeline::{CHANNELS, SAMPLE_RATE, interleaved};
 use crate::base::pipeline::{chain, internal};
+use crate::base::ticks_to_ns;
 use crate::decode::audio::{resampler, with_workarounds};
 use crate::decode::coded_samples;
 use crate::write::fragments;
@@ -21,10 +22,8 @@ const CONFIG: [u8; 2] = [0x11, 0x90];
 pub(crate) fn run(input: &str, output: &str) -> Result<(), Failure> {
     let bytes = fs::read(input).map_err(|error| internal(&error.to_string()))?;
     let samples = fragments::samples(&bytes).map_err(|error| internal(&error.to_string()))?;
-    let samples = samples.into_iter().map(|(data, ticks)| {
-        let ns = u128::from(ticks) * 1_000_000_000 / u128::from(SAMPLE_RATE);
-        (data, u64::try_from(ns).unwrap_or(u64::MAX))
-    });
+    let samples = samples.into_iter();
+    let samples = samples.map(|(data, ticks)| (data, ticks_to_ns(ticks, SAMPLE_RATE)));
     let caps = gst::Caps::builder("audio/mpeg")
         .field("mpegversion", 4)
         .field("stream-format", "raw")

@@ -7,8 +7,9 @@ use protocol::failure::Failure;
 use protocol::media::probe::AudioTrack;
 use protocol::media::{FrameRange, FrameRate};
 
-use super::pcm::{self, Excerpt, PcmTrack, PcmTrackPlan, pcm_track_plans};
+use super::pcm::{self, Excerpt, PcmTrack, PcmTrackPlan};
 use crate::base::pipeline::internal;
+use crate::base::ticks_to_ns;
 use crate::source::Input;
 use crate::write::output::Output;
 
@@ -23,8 +24,7 @@ impl Part {
     /// The time of the first sample. That of the first frame can be halfway between two samples.
     fn begins_ns(self, sample_rate: u32) -> i64 {
         let (first, _) = self.samples(sample_rate);
-        let ns = u128::from(first) * 1_000_000_000 / u128::from(sample_rate.max(1));
-        i64::try_from(ns).unwrap_or(i64::MAX)
+        i64::try_from(ticks_to_ns(first, sample_rate)).unwrap_or(i64::MAX)
     }
 
     /// The range in audio samples, with an exclusive end. Both ends are rounded to nearest.

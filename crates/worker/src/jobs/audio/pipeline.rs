@@ -13,6 +13,7 @@ use protocol::media::audio_roles::decide;
 use protocol::media::probe::Probe;
 use protocol::worker::AudioOutput;
 
+use super::FRAME;
 use crate::base::pipeline::{Caps, Element, Pipeline, app_sink, app_source, caps, chain, element};
 use crate::decode::audio::{describe, resampler};
 use crate::source::Error;
@@ -22,9 +23,6 @@ pub use crate::source::audio::SAMPLE_RATE;
 /// downmixed, because every player supports stereo and players switch only between renditions with
 /// the same layout.
 pub const CHANNELS: u16 = 2;
-
-/// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
-const FRAME: u64 = 1024;
 
 /// The number of samples nearest to `ns`.
 pub fn samples(ns: u64) -> u64 {

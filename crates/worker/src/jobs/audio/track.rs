@@ -11,6 +11,7 @@ use protocol::worker::{AudioOutput, AudioTask, StringoutAudioTask};
 
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE};
 use crate::base::pipeline::{self, Running, internal, sample_bytes};
+use crate::base::ticks_to_ns;
 use crate::encode::gop::SegmentGrid;
 use crate::source::original::is_arriving;
 use crate::write::cmaf::{Media, Sample};
@@ -139,10 +140,8 @@ impl AacTrack {
             return Ok(());
         }
         // A segment starts at the AAC frame boundary nearest to the start of the video segment.
-        let middle_ns = u128::from(frame * FRAME + FRAME / 2) * 1_000_000_000;
-        let number = self
-            .grid
-            .segment(u64::try_from(middle_ns / u128::from(SAMPLE_RATE)).unwrap_or(u64::MAX));
+        let middle_ns = ticks_to_ns(frame * FRAME + FRAME / 2, SAMPLE_RATE);
+        let number = self.grid.segment(middle_ns);
         if number != state.number {
             state.flush(frame * FRAME)?;
             state.number = number;

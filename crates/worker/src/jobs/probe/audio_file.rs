@@ -22,6 +22,7 @@ use super::{Headers, audio, audio_check, recording};
 use crate::decode::elements::is_audio_decodable;
 use crate::source::check::{MAX_TRACKS, Refusal, check_time};
 use crate::source::matroska_time;
+use crate::source::plain_probe;
 use crate::source::sample_reader::unreadable;
 
 /// Frame rate of the placeholder video if the file specifies none.
@@ -162,22 +163,18 @@ impl Facts {
         let video = VideoTrack::plain(rate, self.duration_ns);
         let (reel, reel_source) = self.reel.unzip();
         Ok(Probe {
-            container: self.container,
-            web: protocol::media::probe::Web::default(),
             found: Found {
-                parts: 0,
                 reel_source: reel_source.map(str::to_owned),
                 keyframes: Keyframes::of(vec![0], video.frames),
                 recording: self.recording,
                 ..Default::default()
             },
-            video,
             audio: self.audio,
             timecode: self.timecode,
             reel,
             notices: notices.all,
             warnings: notices.warnings,
-            subtitles: Vec::new(),
+            ..plain_probe(&self.container, video)
         })
     }
 }

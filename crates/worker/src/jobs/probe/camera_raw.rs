@@ -8,7 +8,7 @@ use protocol::media::Resolution;
 use protocol::media::audio_roles::AudioChoice;
 use protocol::media::field_order::FieldOrderSource;
 use protocol::media::probe::{
-    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
+    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, display_size,
 };
 use protocol::media::timecode::Timecode;
 
@@ -19,6 +19,7 @@ use crate::decode::colour::Signals;
 use crate::source::all_keyframes;
 use crate::source::camera_raw::{self, VIDEO_TRACK};
 use crate::source::check::{Refusal, check_dimensions, check_time};
+use crate::source::plain_probe;
 
 /// Time limit for the first buffer of a track.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -53,23 +54,22 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
     let tracks = source.property::<u32>("audio-tracks");
     let audio =
         (1..=tracks).map(|track| probe_audio_track(path, format, VIDEO_TRACK + track, duration_ns));
+    let video = VideoTrack {
+        codec: "raw".to_owned(),
+        coded,
+        display: display_size(coded, frame.pixel_aspect, 0),
+        pixel_aspect: frame.pixel_aspect,
+        frames,
+        duration_ns,
+        bit_depth: frame.bit_depth,
+        chroma: frame.chroma.to_owned(),
+        colorimetry: String::new(),
+        colour: frame.colour,
+        field_order_source: Some(FieldOrderSource::Bitstream),
+        ..VideoTrack::plain(rate, duration_ns)
+    };
+
     let mut probe = Probe {
-        container: format.to_owned(),
-        web: Web::default(),
-        video: VideoTrack {
-            codec: "raw".to_owned(),
-            coded,
-            display: display_size(coded, frame.pixel_aspect, 0),
-            pixel_aspect: frame.pixel_aspect,
-            frames,
-            duration_ns,
-            bit_depth: frame.bit_depth,
-            chroma: frame.chroma.to_owned(),
-            colorimetry: String::new(),
-            colour: frame.colour,
-            field_order_source: Some(FieldOrderSource::Bitstream),
-            ..VideoTrack::plain(rate, duration_ns)
-        },
         audio: audio.collect::<Result<_, _>>()?,
         timecode: timecode.map(|text| SourceTimecode {
             drop_frame: text.contains(';'),
@@ -78,7 +78,6 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         }),
         found: Found {
             audio_choice: Some(AudioChoice::default()),
-            parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             keyframes: Keyframes::of(all_keyframes(frames), frames),
             recording: Recording {
@@ -88,9 +87,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             ..Default::default()
         },
         reel,
-        notices: Vec::new(),
-        warnings: Vec::new(),
-        subtitles: Vec::new(),
+        ..plain_probe(format, video)
     };
 
     let signals = Signals {

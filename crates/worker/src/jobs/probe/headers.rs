@@ -241,7 +241,7 @@ impl Headers {
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
-fn unreadable(error: io::Error) -> Failure {
+pub(super) fn unreadable(error: io::Error) -> Failure {
     Refusal::Unreadable.with_detail(error.to_string())
 }
 

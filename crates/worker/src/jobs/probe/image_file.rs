@@ -5,15 +5,17 @@
 use std::io::Read as _;
 
 use protocol::failure::Failure;
-use protocol::media::probe::{Alpha, Colour, Found, Keyframes, Probe, VideoTrack, Web};
+use protocol::media::probe::{Alpha, Found, Keyframes, Probe, VideoTrack};
 use protocol::worker::Request;
 
 use super::notices::Notices;
 use crate::source::check::{Refusal, check_time};
 use crate::source::image::file::{ImageFile, frame_size};
 use crate::source::image::format::{self, Format};
+use crate::source::image::srgb_track;
 use crate::source::image::timeline;
 use crate::source::original::Original;
+use crate::source::plain_probe;
 
 /// Probes the input of `request`; `None` if it is not an image file.
 pub(super) fn run(request: &Request) -> Result<Option<Probe>, Failure> {
@@ -61,35 +63,20 @@ fn probe(file: &ImageFile) -> Result<Probe, Failure> {
             delays_ns.len()
         ));
     }
-    Ok(Probe {
-        container: file.format.container().to_owned(),
-        web: Web::default(),
-        video: VideoTrack {
-            codec: "image".to_owned(),
-            coded: size,
-            display: size,
-            frames,
-            duration_ns,
-            alpha: match (first.had_transparency, file.is_premultiplied()) {
-                (false, _) => Alpha::None,
-                (true, false) => Alpha::Straight,
-                (true, true) => Alpha::Premultiplied,
-            },
-            chroma: "rgb".to_owned(),
-            colorimetry: "sRGB".to_owned(),
-            colour: Colour {
-                primaries: 1,
-                transfer: 13,
-                // RGB has no matrix. This selects BT.709 for the outputs, whatever the frame size.
-                matrix: 1,
-                full_range: true,
-            },
-            random_access: false,
-            ..VideoTrack::plain(rate, duration_ns)
+    let video = VideoTrack {
+        codec: "image".to_owned(),
+        coded: size,
+        display: size,
+        alpha: match (first.had_transparency, file.is_premultiplied()) {
+            (false, _) => Alpha::None,
+            (true, false) => Alpha::Straight,
+            (true, true) => Alpha::Premultiplied,
         },
-        audio: Vec::new(),
-        timecode: None,
-        reel: None,
+        random_access: false,
+        ..srgb_track(rate, frames, duration_ns)
+    };
+
+    Ok(Probe {
         found: Found {
             keyframes: Keyframes::of(vec![0], frames),
             recording: decoding.recording,
@@ -97,6 +84,6 @@ fn probe(file: &ImageFile) -> Result<Probe, Failure> {
         },
         notices: notices.all,
         warnings: notices.warnings,
-        subtitles: Vec::new(),
+        ..plain_probe(file.format.container(), video)
     })
 }

@@ -24,9 +24,11 @@ use protocol::media::binary::read_array;
 use protocol::media::probe::{Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
+use super::headers::unreadable;
 use super::lead_in::Skipped;
 use super::notices::Notices;
 use crate::base::parser_log::{self, IGNORED, OrFallBack as _};
+use crate::base::ticks_to_ns;
 use crate::jobs::probe::web;
 use crate::source::check::{Refusal, check_dimensions, check_tracks};
 use crate::source::frame_index;
@@ -98,7 +100,6 @@ impl Index {
         size_bytes: u64,
         notices: &mut Notices,
     ) -> Result<Self, Failure> {
-        let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
         let layout = Layout::scan(file, size_bytes).map_err(unreadable)?;
         let range = layout.required_moov().map_err(|error| {
             let refusal = match layout.missing_bytes {
@@ -463,8 +464,7 @@ fn audio_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
         0 => (track.duration, track.timescale),
         ticks => (ticks, movie.timescale),
     };
-    let ns = u128::from(ticks) * 1_000_000_000 / u128::from(timescale.max(1));
-    u64::try_from(ns).unwrap_or(u64::MAX)
+    ticks_to_ns(ticks, timescale)
 }
 
 /// Timecode of the first frame: a frame number in the track's only sample (`QuickTime` File Format,

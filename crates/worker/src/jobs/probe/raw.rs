@@ -13,10 +13,10 @@ use protocol::failure::Failure;
 use protocol::media::probe::Probe;
 use serde_json::{Value, json};
 
+use super::headers::unreadable;
 use super::scan::{self, Depth, Scan, Stream};
 use super::typefind;
 use crate::source::camera_raw;
-use crate::source::check::Refusal;
 use crate::source::original::Original;
 use crate::source::read_index;
 
@@ -31,27 +31,19 @@ const LISTED_MAX: usize = 100_000;
 
 /// Builds the report for the file at `path`; `facts` is its probe result.
 pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
-    let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
     let mut file = Original::open(path).map_err(unreadable)?;
     let size_bytes = file.size_bytes();
     let (major, minor, micro, _) = gst::version();
     let gstreamer = format!("GStreamer {major}.{minor}.{micro}");
-    if facts.is_image_file() || facts.sequence().is_some() {
+    // No demuxer can read these files, and their reader's output is already in `facts`.
+    let is_image = facts.is_image_file() || facts.sequence().is_some();
+    if is_image || camera_raw::is_raw(&facts.container) {
+        let element = format!("{gstreamer} {}", camera_raw::element_name(&facts.container));
         return Ok(json!({
             "format": FORMAT,
             "size_bytes": size_bytes,
             "container": facts.container,
-            "reader": "image",
-            "facts": facts,
-        }));
-    }
-    if camera_raw::is_raw(&facts.container) {
-        // Only the camera's own element can read the file, and its output is already in `facts`.
-        return Ok(json!({
-            "format": FORMAT,
-            "size_bytes": size_bytes,
-            "container": facts.container,
-            "reader": format!("{gstreamer} {}", camera_raw::element_name(&facts.container)),
+            "reader": if is_image { "image" } else { &element },
             "facts": facts,
         }));
     }

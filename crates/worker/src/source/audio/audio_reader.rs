@@ -13,10 +13,11 @@ use protocol::failure::Failure;
 use super::{SAMPLE_RATE, set_little_endian};
 use crate::base::parser_log::{AUDIO_FROM_START, IGNORED, OrFallBack as _};
 use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::base::ticks_to_ns;
 use crate::source::Input;
 use crate::source::audio::pcm_reader::PcmFeed;
 use crate::source::demux::{self, caps_of_iso_pcm};
-use crate::source::index::video_start;
+use crate::source::index::{invalid_index, video_start};
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 use crate::source::window::{self, Seekable};
@@ -92,8 +93,7 @@ impl<'a> AudioReader<'a> {
         let Some(index) = input.index()?.filter(|index| index.moov.offset.is_some()) else {
             return Ok(None);
         };
-        let movie = index.movie();
-        let movie = movie.map_err(|error| internal(&error.to_string()))?;
+        let movie = index.movie().map_err(invalid_index)?;
         let tracks: Vec<_> = movie.of_kind(Kind::Audio).collect();
         if tracks.len() != input.probe.audio.len() {
             return Ok(None);
@@ -130,10 +130,7 @@ impl<'a> AudioReader<'a> {
         samples: &Range<u64>,
         connect: impl Fn(&Running, Vec<AudioClock>) -> Result<(), Failure>,
     ) -> Result<Running, Failure> {
-        let ns = |sample: u64| {
-            let ns = u128::from(sample) * 1_000_000_000 / u128::from(SAMPLE_RATE);
-            i64::try_from(ns).unwrap_or(i64::MAX)
-        };
+        let ns = |sample| i64::try_from(ticks_to_ns(sample, SAMPLE_RATE)).unwrap_or(i64::MAX);
         let (running, clocks) = self.open(description, &(ns(samples.start)..ns(samples.end)))?;
         connect(&running, clocks)?;
         running.play()?;
@@ -246,14 +243,13 @@ pub(crate) fn indexed_extents(input: Input<'_>) -> Result<Vec<Option<Range<i64>>
     let Some(index) = input.index()? else {
         return Ok(Vec::new());
     };
-    let movie = index.movie();
-    let movie = movie.map_err(|error| internal(&error.to_string()))?;
+    let movie = index.movie().map_err(invalid_index)?;
     if movie.of_kind(Kind::Audio).count() != input.probe.audio.len() {
         return Ok(Vec::new());
     }
     let origin_ns = input.video_start()?.unwrap_or(0);
     let extent = |track: &Track<'_>| {
-        let ns = u128::from(track.duration) * 1_000_000_000 / u128::from(track.timescale);
+        let ns = ticks_to_ns(track.duration, track.timescale);
         let clock =
             AudioClock::of(track, movie.timescale, origin_ns).or_fall_back(AUDIO_FROM_START)?;
         clock.extent(0..i64::try_from(ns).ok()?)

@@ -22,15 +22,16 @@ use protocol::media::probe::AudioTrack;
 use self::audio_reader::AudioReader;
 use self::pcm_reader::PcmFeed;
 use super::demux::{Selection, change_caps};
-use super::index::{read_moov, video_start};
+use super::index::{invalid_index, read_moov, video_start};
 use super::original::Original;
 use super::sample_reader::unreadable;
 use super::{Input, camera_raw, dv, matroska_time};
 use crate::base::parser_log::OrFallBack as _;
 use crate::base::pipeline::{
-    Pipeline, Running, audio_info, element, factory_name, filter_buffers, internal, on_buffer,
-    segment_at, stream_time,
+    Pipeline, Running, audio_info, element, factory_name, filter_buffers, on_buffer, segment_at,
+    stream_time,
 };
+use crate::base::ticks_to_ns;
 
 /// Sample rate of all published audio.
 pub const SAMPLE_RATE: u32 = 48_000;
@@ -75,9 +76,7 @@ impl Input<'_> {
             return Ok((running, vec![AudioClock::starting(0); positions.len()]));
         }
         if let Some(index) = self.index()? {
-            let movie = index
-                .movie()
-                .map_err(|error| internal(&error.to_string()))?;
+            let movie = index.movie().map_err(invalid_index)?;
             let tracks: Vec<_> = movie.of_kind(Kind::Audio).collect();
             let mut selected = positions
                 .iter()
@@ -270,10 +269,9 @@ fn time_pcm(entry: &gst::Pad) {
         if let Some(format) = audio_info(pad).filter(|it| !matches!(it.format(), Encoded | Unknown))
         {
             let mut arrived = arrived.lock();
-            let ns = u128::from(*arrived) * 1_000_000_000 / u128::from(format.rate().max(1));
+            let ns = ticks_to_ns(*arrived, format.rate());
             *arrived += buffer.size() as u64 / u64::from(format.bpf().max(1));
-            let time = gst::ClockTime::from_nseconds(u64::try_from(ns).unwrap_or(0));
-            buffer.make_mut().set_pts(time);
+            buffer.make_mut().set_pts(gst::ClockTime::from_nseconds(ns));
         }
     });
 }

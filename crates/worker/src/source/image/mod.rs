@@ -14,32 +14,29 @@ mod tiff;
 pub(crate) mod timeline;
 
 use protocol::failure::Failure;
-use protocol::media::FrameRange;
-use protocol::media::probe::Probe;
+use protocol::media::probe::{Colour, VideoTrack};
+use protocol::media::{FrameRange, FrameRate};
 
 use self::file::ImageFile;
+use super::Input;
 use crate::base::pipeline::{Pipeline, Running};
 use crate::source::sequence::Precision;
 
-/// Builds `description` with the image file at `path` as its input, limited to `frames` if given.
-pub(crate) fn open_video(
+/// Builds `description` with the `requested` frames of an image file as its input.
+pub(super) fn open_video(
+    input: Input<'_>,
     description: &Pipeline,
-    path: &str,
-    probe: &Probe,
-    frames: Option<FrameRange>,
-    precision: Precision,
+    requested: FrameRange,
 ) -> Result<Running, Failure> {
-    let (rate, end) = (probe.video.frame_rate, probe.video.frames);
-    let requested = frames.unwrap_or(FrameRange { start: 0, end });
-    let path = path.to_owned();
-    let keeps_alpha = precision == Precision::Master { keeps_alpha: true };
+    let (path, rate) = (input.path.to_owned(), input.probe.video.frame_rate);
+    let keeps_alpha = input.precision == Precision::Master { keeps_alpha: true };
     let format = if keeps_alpha {
         feed::DEEP_FORMAT
     } else {
         gst_video::VideoFormat::Rgb
     };
 
-    feed::open(description, &probe.video, format, move |sender| {
+    feed::open(description, &input.probe.video, format, move |sender| {
         let file = ImageFile::read(&path)?;
         // Each frame of an animation is drawn over the previous ones, so none can be skipped.
         let spans = timeline::spans(file.delays_ns(), rate);
@@ -52,6 +49,24 @@ pub(crate) fn open_video(
         }
         Ok(())
     })
+}
+
+/// The video track of decoded sRGB images, without its codec and size.
+pub(crate) fn srgb_track(rate: FrameRate, frames: u64, duration_ns: u64) -> VideoTrack {
+    VideoTrack {
+        frames,
+        duration_ns,
+        chroma: "rgb".to_owned(),
+        colorimetry: "sRGB".to_owned(),
+        colour: Colour {
+            primaries: 1,
+            transfer: 13,
+            // RGB has no matrix. This selects BT.709 for the outputs, whatever the frame size.
+            matrix: 1,
+            full_range: true,
+        },
+        ..VideoTrack::plain(rate, duration_ns)
+    }
 }
 
 type Buffers<'a> = Box<dyn Iterator<Item = Result<gst::Buffer, Failure>> + 'a>;

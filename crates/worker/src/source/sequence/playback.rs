@@ -5,7 +5,7 @@ use std::sync::Arc;
 use image::RgbImage;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
-use protocol::media::probe::{Probe, VideoTrack};
+use protocol::media::probe::VideoTrack;
 use protocol::sequence::FrameNumber;
 use protocol::sequence::list::Frame;
 
@@ -13,6 +13,7 @@ use super::decode::Decoder;
 use super::parallel::{self, Limits};
 use super::{Error, SEARCH_FILES, Sequence, guarded, mounted, no_readable_frame};
 use crate::base::pipeline::{Pipeline, Running, internal};
+use crate::source::Input;
 use crate::source::image::feed::{self, Sender};
 
 /// Memory for each pixel while a frame is decoded: four floats, and the result twice.
@@ -29,25 +30,22 @@ pub(crate) enum Precision {
     Master { keeps_alpha: bool },
 }
 
-/// Builds `description` with the sequence that is mounted at `path` as its input, limited to
-/// `frames` if given.
+/// Builds `description` with the frames `range` of a mounted sequence as its input.
 pub(crate) fn open_video(
+    input: Input<'_>,
     description: &Pipeline,
-    path: &str,
-    probe: &Probe,
-    frames: Option<FrameRange>,
-    precision: Precision,
+    range: FrameRange,
 ) -> Result<Running, Failure> {
-    let found = mounted(path).zip(probe.sequence());
+    let (probe, precision) = (input.probe, input.precision);
+    let found = mounted(input.path).zip(probe.sequence());
     let (sequence, settings) = found.ok_or_else(|| internal("no frames were supplied"))?;
-    let end = probe.video.frames;
     let mut playback = Playback {
         decoder: sequence.decoder(settings.transform, settings.layer.clone())?,
         sequence,
         video: probe.video.clone(),
         precision,
         first: settings.first,
-        range: frames.unwrap_or(FrameRange { start: 0, end }),
+        range,
     };
     playback.decoder.default_layer = settings.header.layers.first().cloned();
     let format = match precision {

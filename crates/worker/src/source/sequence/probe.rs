@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use frames::Metadata;
 use protocol::failure::Failure;
-use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web, display_size};
+use protocol::media::probe::{Found, Keyframes, Probe, VideoTrack, display_size};
 use protocol::media::{FrameRate, Resolution};
 use protocol::sequence::colour::{ColourSpace, Transform, View};
 use protocol::sequence::list::Frame;
@@ -19,6 +19,8 @@ use super::{CODEC, Error, SEARCH_FILES, Sequence, no_readable_frame};
 use crate::source::all_keyframes;
 use crate::source::check::Refusal;
 use crate::source::image::file::frame_size;
+use crate::source::image::srgb_track;
+use crate::source::plain_probe;
 
 /// Maximum number of layers that are offered, and maximum length of their names.
 const LAYERS_MAX: usize = 64;
@@ -96,33 +98,18 @@ fn describe(
             .has_unknown_colour_space
             .then(|| warning.to_owned()),
     );
+    let video = VideoTrack {
+        codec: CODEC.to_owned(),
+        coded,
+        display,
+        pixel_aspect: metadata.pixel_aspect,
+        // Probe results allow at most 16 bits.
+        bit_depth: metadata.bit_depth.min(16),
+        alpha: metadata.alpha,
+        ..srgb_track(rate, frames, duration_ns)
+    };
+
     Ok(Probe {
-        container: "sequence".to_owned(),
-        web: Web::default(),
-        video: VideoTrack {
-            codec: CODEC.to_owned(),
-            coded,
-            display,
-            pixel_aspect: metadata.pixel_aspect,
-            frames,
-            duration_ns,
-            // Probe results allow at most 16 bits.
-            bit_depth: metadata.bit_depth.min(16),
-            alpha: metadata.alpha,
-            chroma: "rgb".to_owned(),
-            colorimetry: "sRGB".to_owned(),
-            colour: Colour {
-                primaries: 1,
-                transfer: 13,
-                // RGB has no matrix. This selects BT.709 for the outputs, whatever the frame size.
-                matrix: 1,
-                full_range: true,
-            },
-            ..VideoTrack::plain(rate, duration_ns)
-        },
-        audio: Vec::new(),
-        timecode: None,
-        reel: None,
         found: Found {
             keyframes: Keyframes::of(all_keyframes(frames), frames),
             sequence: Some(Box::new(settings(
@@ -135,7 +122,7 @@ fn describe(
         },
         notices: warnings.clone(),
         warnings,
-        subtitles: Vec::new(),
+        ..plain_probe("sequence", video)
     })
 }
 
