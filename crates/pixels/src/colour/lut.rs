@@ -57,13 +57,19 @@ impl Lut {
         }
         let tetrahedra = Tetrahedra::new(planes, strides);
 
-        // Only this loop takes one pixel at a time.
-        let points = &*self.points;
         let mut corners = [[[0; 2]; CHUNK]; 4];
-        for (at, origin) in origins.into_iter().enumerate() {
-            let [first, second] = tetrahedra.get(at).offsets;
-            for (corner, offset) in corners.iter_mut().zip([0, first, second, diagonal]) {
-                corner[at] = points[origin as usize + offset as usize];
+        let [first, second] = &tetrahedra.offsets;
+        let offsets = [&[0; CHUNK], first, second, &[diagonal; CHUNK]];
+        for (corner, offsets) in corners.iter_mut().zip(offsets) {
+            let mut indices = origins;
+            for (index, offset) in indices.iter_mut().zip(offsets) {
+                *index = index.wrapping_add(*offset);
+            }
+            // Only this loop takes one pixel at a time. The compiler unrolls it.
+            for (points, indices) in corner.chunks_exact_mut(8).zip(indices.chunks_exact(8)) {
+                for (point, index) in points.iter_mut().zip(indices) {
+                    *point = self.points[*index as usize];
+                }
             }
         }
 

@@ -7,7 +7,7 @@ use fearless_simd::Level;
 use super::convert::Converter;
 use super::description::{ALPHA, Description, Layout, Plane};
 use super::filter::{Axis, Field};
-use super::line::{Levels, Word};
+use super::line::{LINE_BITS, Levels, Word};
 use super::resample::Grid;
 use super::sink::Sink;
 use super::source::Source;
@@ -108,6 +108,11 @@ impl Image {
             let to = Grid {
                 axes: Axis::both(output, index, description.target, field),
                 levels: Levels::of(output, index),
+                depth: if index == ALPHA {
+                    LINE_BITS
+                } else {
+                    output.depth
+                },
             };
             Source::new(description, index, field, &to, level)
         });

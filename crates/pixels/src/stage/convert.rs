@@ -42,6 +42,7 @@ impl Converter {
         let grid = |axes, layout, index| Grid {
             axes,
             levels: Levels::of(layout, index),
+            depth: LINE_BITS,
         };
         let sources = [0, 1, 2].map(|index| {
             let source = Source::new(
@@ -56,7 +57,7 @@ impl Converter {
         let resamplers = [0, 1, 2].map(|index| {
             let samples = Axis::both(output, index, *target, field);
             let [from, to] = [pixels, samples].map(|axes| grid(axes, output, index));
-            Resampler::new(&from, &to, LINE_BITS, level)
+            Resampler::new(&from, &to, level)
         });
 
         let line_words = pixels[0].count.next_multiple_of(BLOCK);

@@ -175,6 +175,7 @@ impl Layout {
             let mut neighbours = components().filter(|(_, other)| other.plane == component.plane);
             (self.bytes()..=16).contains(&component.step)
                 && component.offset < 16
+                && (component.offset | component.step).is_multiple_of(self.bytes())
                 && neighbours.all(|(other, _)| rows(other) == rows(index))
         };
         let bits = usize::from(self.depth) + usize::from(self.shift);

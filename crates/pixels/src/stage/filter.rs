@@ -103,11 +103,8 @@ pub(super) struct Filters {
 impl Filters {
     /// Filters whose weights add up to exactly `total`, so that a uniform image stays uniform.
     pub(super) fn new(from: &Axis, to: &Axis, total: i32) -> Self {
-        let zoom = from.extent / to.extent;
-        // A stretched filter covers all input samples, which prevents aliasing.
-        let stretch = (zoom * to.spacing / from.spacing).max(1.0);
-        let reach = REACH * stretch;
-        let taps = ((2.0 * reach).ceil() as usize).min(from.count);
+        let (zoom, stretch) = (from.extent / to.extent, stretch(from, to));
+        let (reach, taps) = (REACH * stretch, Self::taps(from, to).min(from.count));
         let mut filters = Self {
             starts: Vec::with_capacity(to.count),
             taps,
@@ -125,12 +122,17 @@ impl Filters {
 
             exact.clear();
             exact.resize(taps, 0.0);
-            for tap in 0..(2.0 * reach).ceil() as usize {
+            for tap in 0..Self::taps(from, to) {
                 exact[sample(tap) - sample(0)] += cubic((first + tap as f64 - centre) / stretch);
             }
             quantise(&exact, total, weights);
         }
         filters
+    }
+
+    /// The number of weights of each filter, if the input is long enough.
+    pub(super) fn taps(from: &Axis, to: &Axis) -> usize {
+        (2.0 * REACH * stretch(from, to)).ceil() as usize
     }
 
     /// The input samples of the output sample at `index`, with their weights, which are not zero.
@@ -144,6 +146,11 @@ impl Filters {
     pub(super) fn is_identity(&self) -> bool {
         (0..self.starts.len()).all(|index| self.get(index).map(|tap| tap.0).eq([index]))
     }
+}
+
+/// A filter is stretched so that it covers all input samples, which prevents aliasing.
+fn stretch(from: &Axis, to: &Axis) -> f64 {
+    (from.extent * to.spacing / (to.extent * from.spacing)).max(1.0)
 }
 
 /// The Keys cubic kernel with a = -0.75, which is about as sharp as Lanczos with two thirds of the

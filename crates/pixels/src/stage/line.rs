@@ -30,7 +30,7 @@ pub(super) fn round(sample: f32) -> Word {
 }
 
 /// How a component's values are coded in a line.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Levels {
     /// The code of black, or of neutral chroma.
     pub(super) zero: f64,

@@ -11,6 +11,7 @@
 //! Every instruction set and every number of threads gives the same bytes.
 
 mod band;
+mod columns;
 mod convert;
 mod description;
 mod filter;
@@ -20,6 +21,7 @@ mod sink;
 mod source;
 #[cfg(test)]
 mod tests;
+mod vector;
 
 use std::fmt;
 

@@ -6,56 +6,73 @@
 use fearless_simd::prelude::*;
 use fearless_simd::{Level, dispatch};
 
+use super::columns::Columns;
 use super::filter::{Axis, Filters, WEIGHT_BITS};
 use super::line::{self, BLOCK, LINE_BITS, Levels, Word};
+use super::vector::{self, unrolled};
 
-/// Two words, which are multiplied by two weights and added in one instruction.
-const PAIR_BYTES: usize = 4;
+/// Fractional bits of the weights of [`Sum::Bytes`], as in HEVC's interpolation filters.
+const BYTE_WEIGHT_BITS: u8 = LINE_BITS - 8;
+/// The most taps that such weights can describe well: those of 4:1.
+const BYTE_TAPS_MAX: usize = 16;
 
 /// The samples that a resampler reads or writes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Grid {
     pub(super) axes: [Axis; 2],
     pub(super) levels: Levels,
+    /// The bits per sample that are read, or that are kept of the result. 8 bits are a byte.
+    pub(super) depth: u8,
 }
 
 #[derive(Debug, Clone)]
 pub(super) struct Resampler {
     level: Level,
     rows: Filters,
-    /// Bits per input sample. With 8, samples are bytes.
-    depth: u8,
-    /// The start of each vertical sum: the change of the black level, and the rounding.
-    bias: i32,
+    sum: Sum,
     /// The position and the weight of each input row of the current output row.
     taps: Vec<(usize, i16)>,
-    /// The result of the vertical pass, in `width` samples after `lead` unused ones.
+    /// The result of the vertical pass, in `width` samples after the lead of `columns`.
     line: Vec<Word>,
-    lead: usize,
     width: usize,
     columns: Option<Columns>,
 }
 
+/// The arithmetic of the vertical pass.
+#[derive(Debug, Clone, Copy)]
+enum Sum {
+    /// Bytes and short weights, whose sums fit into a word. Ladders need its speed.
+    Bytes,
+    /// Words, and sums that start at `bias`: the change of the black level, and the rounding.
+    Words { depth: u8, bias: i32 },
+}
+
 impl Resampler {
-    /// Input rows have `depth` bits, and at least [`BLOCK`] samples must be readable in each.
+    /// At least [`BLOCK`] samples must be readable in each input row.
     #[expect(clippy::cast_possible_truncation, reason = "sums have 30 bits")]
-    pub(super) fn new(from: &Grid, to: &Grid, depth: u8, level: Level) -> Self {
-        let total = (f64::from(1 << WEIGHT_BITS) * to.levels.span / from.levels.span).round();
-        let offset = to.levels.zero * f64::from(1 << WEIGHT_BITS) - from.levels.zero * total;
-        let offset = offset / f64::from(1 << (LINE_BITS - depth));
+    pub(super) fn new(from: &Grid, to: &Grid, level: Level) -> Self {
+        let [from_rows, to_rows] = [&from.axes[1], &to.axes[1]];
+        let keeps_bytes = from.depth == 8 && to.depth == 8 && from.levels == to.levels;
+        let (sum, total) = if keeps_bytes && Filters::taps(from_rows, to_rows) <= BYTE_TAPS_MAX {
+            (Sum::Bytes, 1 << BYTE_WEIGHT_BITS)
+        } else {
+            let (one, depth) = (f64::from(1 << WEIGHT_BITS), from.depth);
+            let total = (one * to.levels.span / from.levels.span).round();
+            let offset = to.levels.zero * one - from.levels.zero * total;
+            let offset = (offset / f64::from(1 << (LINE_BITS - depth))).round();
+            let bias = offset as i32 + (1 << (depth - 1));
+            (Sum::Words { depth, bias }, total as i32)
+        };
 
         let width = from.axes[0].count.max(BLOCK);
         let filters = Filters::new(&from.axes[0], &to.axes[0], 1 << WEIGHT_BITS);
-        let lanes = dispatch!(level, simd => lanes(simd));
-        let columns = (!filters.is_identity()).then(|| Columns::new(&filters, width, lanes));
+        let columns = (!filters.is_identity()).then(|| Columns::new(&filters, width, level));
         Self {
             level,
-            rows: Filters::new(&from.axes[1], &to.axes[1], total as i32),
-            depth,
-            bias: offset.round() as i32 + (1 << (depth - 1)),
+            rows: Filters::new(from_rows, to_rows, total),
+            sum,
             taps: Vec::new(),
-            line: line::new(columns.as_ref().map_or(width, |it| it.spare.len())),
-            lead: columns.as_ref().map_or(0, |it| it.lead),
+            line: line::new(columns.as_ref().map_or(width, Columns::line_words)),
             width,
             columns,
         }
@@ -69,209 +86,146 @@ impl Resampler {
     /// Selects the output row `row`. `locate` returns the position of an input row in bytes.
     pub(super) fn select(&mut self, row: usize, mut locate: impl FnMut(usize) -> usize) {
         self.taps.clear();
-        let taps = self.rows.get(row);
-        self.taps
-            .extend(taps.map(|(row, weight)| (locate(row), weight)));
+        for (row, weight) in self.rows.get(row) {
+            self.taps.push((locate(row), weight));
+        }
         if self.taps.len() % 2 == 1 {
-            self.taps.push((self.taps[0].0, 0));
+            self.taps.push((self.taps[self.taps.len() - 1].0, 0));
         }
     }
 
     /// Computes the selected row from `input`. The result is padded to whole blocks.
     pub(super) fn run(&mut self, input: &[u8]) -> &[Word] {
-        let (taps, bias, depth) = (self.taps.as_chunks().0, self.bias, self.depth);
-        let line = self.line[self.lead..][..self.width].as_flattened_mut();
-        if depth == 8 {
-            dispatch!(self.level, simd => vertical::<_, 1>(simd, input, taps, bias, depth, line));
-        } else {
-            dispatch!(self.level, simd => vertical::<_, 2>(simd, input, taps, bias, depth, line));
+        let (level, taps) = (self.level, self.taps.as_chunks().0);
+        let lead = self.columns.as_ref().map_or(0, |columns| columns.lead);
+        let line = &mut self.line[lead..][..self.width];
+        match self.sum {
+            Sum::Bytes => dispatch!(level, simd => sum_bytes(simd, input, taps, line)),
+            Sum::Words { depth: 8, bias } => {
+                dispatch!(level, simd => sum_words::<_, 1>(simd, input, taps, bias, 8, line));
+            }
+            Sum::Words { depth, bias } => {
+                dispatch!(level, simd => sum_words::<_, 2>(simd, input, taps, bias, depth, line));
+            }
         }
 
-        let Some(columns) = &mut self.columns else {
-            return &self.line;
-        };
-        dispatch!(self.level, simd => columns.apply(simd, &mut self.line));
-        &columns.output
+        match &mut self.columns {
+            Some(columns) => columns.run(&mut self.line),
+            None => &self.line,
+        }
     }
 }
 
-const fn lanes<S: Simd>(_: S) -> usize {
-    S::i32s::LEN
+/// The positions and weights of input rows, in pairs.
+type Taps = [[(usize, i16); 2]];
+
+#[inline(always)]
+fn sum_bytes<S: Simd>(simd: S, input: &[u8], taps: &Taps, line: &mut [Word]) {
+    let width = line.len();
+    unrolled!(
+        pairs = for [(upper, first), (lower, second)] in taps => {
+            let weights = S::i16s::splat(simd, second << 8 | first & 0xff);
+            (&input[upper..][..width], &input[lower..][..width], weights.bitcast())
+        },
+        for start in blocks::<S>(width) {
+            prefetch::<S, 1>(simd, input, taps, pairs.len(), start, width);
+
+            let mut sums = [S::i16s::splat(simd, 0); 2];
+            for (upper, lower, weights) in pairs {
+                let upper: S::u8s = vector::load(simd, upper, start);
+                let (left, right) = upper.interleave(vector::load::<S, S::u8s>(simd, lower, start));
+                sums[0] += vector::multiply_pairs(simd, left, *weights);
+                sums[1] += vector::multiply_pairs(simd, right, *weights);
+            }
+            store::<S>(sums, &mut line[start..]);
+        }
+    );
 }
 
-/// Writes the weighted sums of rows whose samples have `BYTES` bytes.
+/// Samples have `BYTES` bytes.
 #[inline(always)]
-fn vertical<S: Simd, const BYTES: usize>(
+fn sum_words<S: Simd, const BYTES: usize>(
     simd: S,
     input: &[u8],
-    taps: &[[(usize, i16); 2]],
+    taps: &Taps,
     bias: i32,
     depth: u8,
-    line: &mut [u8],
+    line: &mut [Word],
 ) {
-    let (block, width) = (2 * S::i16s::LEN, line.len() / 2);
-    for start in (0..width).step_by(block) {
-        // The last block overlaps the one before it.
-        let start = start.min(width - block);
+    let (width, shift) = (line.len(), u32::from(depth));
+    let row = |start: usize| &input[start..][..width * BYTES];
+    unrolled!(
+        pairs = for [(upper, first), (lower, second)] in taps => {
+            let weights = i32::from(second) << 16 | i32::from(first.cast_unsigned());
+            (row(upper), row(lower), S::i32s::splat(simd, weights).bitcast::<S::i16s>())
+        },
+        for start in blocks::<S>(width) {
+            prefetch::<S, BYTES>(simd, input, taps, pairs.len(), start, width);
 
-        let mut sums = [S::i32s::splat(simd, bias); 4];
-        for [(upper, first), (lower, second)] in taps {
-            let weights = i32::from(*second) << 16 | i32::from(first.cast_unsigned());
-            let weights: S::i16s = S::i32s::splat(simd, weights).bitcast();
-            let upper = load::<S, BYTES>(simd, input, upper + start * BYTES);
-            let lower = load::<S, BYTES>(simd, input, lower + start * BYTES);
-            for half in 0..2 {
-                let (left, right) = upper[half].interleave(lower[half]);
-                sums[2 * half] += left.pairwise_dot_product(weights);
-                sums[2 * half + 1] += right.pairwise_dot_product(weights);
-            }
-        }
-
-        let outputs = line[2 * start..][..2 * block].chunks_exact_mut(S::u8s::LEN);
-        for (output, [left, right]) in outputs.zip(sums.as_chunks().0) {
-            let shift = u32::from(depth);
-            let words = (*left >> shift).saturating_narrow(*right >> shift);
-            words.to_bytes().store_slice(output);
-        }
-    }
-}
-
-/// Reads two vectors of samples.
-#[inline(always)]
-fn load<S: Simd, const BYTES: usize>(simd: S, input: &[u8], start: usize) -> [S::i16s; 2] {
-    let bytes = &input[start..start + BYTES * S::u8s::LEN];
-    let first = S::u8s::from_slice(simd, &bytes[..S::u8s::LEN]);
-    if BYTES == 1 {
-        let (left, right) = first.widen();
-        [left.bitcast(), right.bitcast()]
-    } else {
-        let second = S::u8s::from_slice(simd, &bytes[S::u8s::LEN..]);
-        [first.bitcast(), second.bitcast()]
-    }
-}
-
-/// The horizontal filters, arranged so that a shuffle of one vector of input gives the same pair of
-/// taps for a whole vector of output.
-///
-/// That needs the filters to start at most one pair apart. Beyond 2:1, the line's pairs are first
-/// dealt out to several phases, and all filters start in the first phase.
-#[derive(Debug, Clone)]
-struct Columns {
-    phases: usize,
-    /// Unused samples before the line. They align regular filters, which saves a pair of taps.
-    lead: usize,
-    /// The distance in bytes from a filter's first pair to each of its pairs.
-    offsets: Vec<usize>,
-    /// For each vector of output: the position of its input, its shuffle, and its weights by pair.
-    windows: Vec<usize>,
-    shuffles: Vec<u8>,
-    weights: Vec<i16>,
-    /// As long as the line, which is dealt out into it.
-    spare: Vec<Word>,
-    output: Vec<Word>,
-}
-
-impl Columns {
-    /// Arranges `filters` for lines of `width` samples, and vectors of `lanes` pairs.
-    fn new(filters: &Filters, width: usize, lanes: usize) -> Self {
-        let (starts, count) = (&filters.starts, filters.starts.len());
-        let lead = |phases: usize| starts[count / 2].wrapping_neg() % (2 * phases);
-        let first_pair = |start: usize, phases: usize| (start + lead(phases)) / (2 * phases);
-        let fits = |starts: &[usize], phases| {
-            first_pair(starts[starts.len() - 1], phases) - first_pair(starts[0], phases) < lanes
-        };
-        let mut phases = 1;
-        while !starts.chunks(lanes).all(|starts| fits(starts, phases)) {
-            phases *= 2;
-        }
-
-        let lead = lead(phases);
-        let taps = |index: usize| {
-            let first = 2 * phases * first_pair(starts[index], phases);
-            let taps = filters.get(index);
-            taps.map(move |(sample, weight)| (sample + lead - first, weight))
-        };
-        let pairs = (0..count).flat_map(taps).map(|(tap, _)| tap / 2 + 1).max();
-        let pairs = pairs.unwrap_or(1);
-        let phase_pairs = (width + lead + 2 * pairs).div_ceil(2 * phases) + lanes;
-        let phase_pairs = phase_pairs.next_multiple_of(BLOCK / 2);
-
-        let vectors = count.div_ceil(lanes).next_multiple_of(2);
-        let mut columns = Self {
-            phases,
-            lead,
-            offsets: (0..pairs)
-                .map(|pair| (pair % phases * phase_pairs + pair / phases) * PAIR_BYTES)
-                .collect(),
-            windows: vec![0; vectors],
-            shuffles: vec![0; vectors * lanes * PAIR_BYTES],
-            weights: vec![0; vectors * pairs * lanes * 2],
-            spare: line::new(2 * phases * phase_pairs),
-            output: line::new(count),
-        };
-        for (index, shuffle) in (0..count).zip(columns.shuffles.as_chunks_mut().0) {
-            let (vector, lane) = (index / lanes, index % lanes);
-            let window = first_pair(starts[vector * lanes], phases) * PAIR_BYTES;
-            let byte = first_pair(starts[index], phases) * PAIR_BYTES - window;
-            let byte = u8::try_from(byte).expect("the pair is within the vector");
-
-            columns.windows[vector] = window;
-            *shuffle = [byte, byte + 1, byte + 2, byte + 3];
-            for (tap, weight) in taps(index) {
-                columns.weights[((vector * pairs + tap / 2) * lanes + lane) * 2 + tap % 2] = weight;
-            }
-        }
-        columns
-    }
-
-    /// Filters `line` into the output, and leaves arbitrary samples in `line`.
-    #[inline(always)]
-    fn apply<S: Simd>(&mut self, simd: S, line: &mut Vec<Word>) {
-        for _ in 0..self.phases.ilog2() {
-            deal(simd, line.as_flattened(), self.spare.as_flattened_mut());
-            std::mem::swap(line, &mut self.spare);
-        }
-
-        let (line, bytes) = (line.as_flattened(), S::u8s::LEN);
-        let outputs = self.output.as_flattened_mut().chunks_exact_mut(bytes);
-        let windows = self.windows.as_chunks::<2>().0.iter();
-        let shuffles = self.shuffles.chunks_exact(2 * bytes);
-        let weights = self.weights.chunks_exact(self.offsets.len() * bytes);
-        for (((output, windows), shuffles), weights) in
-            outputs.zip(windows).zip(shuffles).zip(weights)
-        {
-            let mut sums = [S::i32s::splat(simd, 1 << (WEIGHT_BITS - 1)); 2];
-            let halves = weights.split_at(weights.len() / 2);
-            for (half, weights) in [halves.0, halves.1].into_iter().enumerate() {
-                let shuffle = S::u8s::from_slice(simd, &shuffles[half * bytes..][..bytes]);
-                for (offset, weights) in self.offsets.iter().zip(weights.chunks_exact(bytes / 2)) {
-                    let start = windows[half] + offset;
-                    let window = S::u8s::from_slice(simd, &line[start..start + bytes]);
-                    let samples: S::i16s = window.swizzle_dyn(shuffle).bitcast();
-                    sums[half] += samples.pairwise_dot_product(S::i16s::from_slice(simd, weights));
+            let mut sums = [S::i32s::splat(simd, bias); 4];
+            for (upper, lower, weights) in pairs {
+                let upper = words::<S, BYTES>(simd, upper, start);
+                let lower = words::<S, BYTES>(simd, lower, start);
+                for (index, sum) in sums.iter_mut().enumerate() {
+                    let samples = vector::zip(simd, upper[index / 2], lower[index / 2], index % 2);
+                    *sum += samples.pairwise_dot_product(*weights);
                 }
             }
 
-            let words = (sums[0] >> WEIGHT_BITS).saturating_narrow(sums[1] >> WEIGHT_BITS);
-            words.to_bytes().store_slice(output);
+            let left = vector::unzip(simd, sums[0] >> shift, sums[1] >> shift);
+            let right = vector::unzip(simd, sums[2] >> shift, sums[3] >> shift);
+            store::<S>([left, right], &mut line[start..]);
         }
+    );
+}
+
+/// The starts of the blocks of two vectors that cover a line. The last overlaps the one before it.
+#[inline(always)]
+fn blocks<S: Simd>(width: usize) -> impl Iterator<Item = usize> {
+    let block = 2 * S::i16s::LEN;
+    let last = width.checked_sub(block).expect("a line has a whole block");
+    (0..width.div_ceil(block)).map(move |number| last.min(number * block))
+}
+
+/// Asks for a block's share of the next rows. A filter moves on by a quarter of its taps.
+#[inline(always)]
+fn prefetch<S: Simd, const BYTES: usize>(
+    simd: S,
+    input: &[u8],
+    taps: &Taps,
+    pairs: usize,
+    start: usize,
+    width: usize,
+) {
+    const CACHE_LINE_BYTES: usize = 64;
+
+    let rows = pairs.div_ceil(2);
+    let start = taps[pairs - 1][1].0 + (width + start * rows) * BYTES;
+    for line in 0..(S::u8s::LEN * rows * BYTES).div_ceil(CACHE_LINE_BYTES) {
+        vector::prefetch(simd, input, start + line * CACHE_LINE_BYTES);
     }
 }
 
-/// Moves the even pairs to the first half, and the odd ones to the second. Each repetition doubles
-/// the number of phases.
+/// Reads a block of samples.
 #[inline(always)]
-fn deal<S: Simd>(simd: S, from: &[u8], to: &mut [u8]) {
-    let bytes = S::u8s::LEN;
-    let (evens, odds) = to.split_at_mut(to.len() / 2);
-    let outputs = evens
-        .chunks_exact_mut(bytes)
-        .zip(odds.chunks_exact_mut(bytes));
-    for (input, (even, odd)) in from.chunks_exact(2 * bytes).zip(outputs) {
-        let left: S::i32s = S::u8s::from_slice(simd, &input[..bytes]).bitcast();
-        let right: S::i32s = S::u8s::from_slice(simd, &input[bytes..]).bitcast();
-        let pairs = left.deinterleave(right);
-        pairs.0.to_bytes().store_slice(even);
-        pairs.1.to_bytes().store_slice(odd);
+fn words<S: Simd, const BYTES: usize>(simd: S, row: &[u8], start: usize) -> [S::i16s; 2] {
+    let bytes = &row[start * BYTES..(start + S::u8s::LEN) * BYTES];
+    if BYTES == 1 {
+        let (left, right) = S::u8s::from_slice(simd, bytes).widen();
+        [left.bitcast(), right.bitcast()]
+    } else {
+        [
+            vector::load(simd, bytes, 0),
+            vector::load(simd, bytes, S::u8s::LEN),
+        ]
     }
+}
+
+#[inline(always)]
+fn store<S: Simd>(block: [S::i16s; 2], line: &mut [Word]) {
+    let (left, right) = line[..S::u8s::LEN]
+        .as_flattened_mut()
+        .split_at_mut(S::u8s::LEN);
+    block[0].to_bytes().store_slice(left);
+    block[1].to_bytes().store_slice(right);
 }

@@ -7,7 +7,8 @@ use fearless_simd::{Level, dispatch};
 
 use super::description::{ALPHA, Component, Description, Layout};
 use super::filter::{Axis, Field};
-use super::line::{self, LINE_BITS, Levels, Word};
+use super::line::{self, BLOCK, LINE_BITS, Levels, Word};
+use super::vector;
 use crate::colour::math;
 
 /// Thresholds of a 2×2 ordered (Bayer) dither, in eighths. It keeps the levels of 10 bits in 8.
@@ -65,13 +66,28 @@ impl Sink {
 
     /// Writes `line`, which is the image's row number `row`, to `output`, which is a row of the plane.
     pub(super) fn write(&mut self, line: &[Word], row: usize, output: &mut [u8]) {
-        let (rounding, layout, samples) = (self.rounding[row % 2], &self.layout, &mut self.samples);
-        dispatch!(self.level, simd => quantise(simd, line, rounding, layout, samples));
-
         let Range { start, end } = self.columns;
-        let bytes = self.layout.bytes();
+        let (bytes, rounding) = (self.layout.bytes(), self.rounding[row % 2]);
+
+        // Whole blocks of a planar row need no copy.
+        let is_planar = self.component.step == bytes;
+        let direct = if is_planar {
+            (end - start) / BLOCK * BLOCK
+        } else {
+            0
+        };
+        let (first, rest) = line.split_at(direct);
+        let place = &mut output[self.component.offset + start * self.component.step..];
+        for (line, samples) in [(first, place), (rest, &mut self.samples)] {
+            dispatch!(self.level, simd => quantise(simd, line, rounding, &self.layout, samples));
+        }
+
         self.store(&self.blank[..start * bytes], 0, output);
-        self.store(&self.samples[..(end - start) * bytes], start, output);
+        self.store(
+            &self.samples[..(end - start - direct) * bytes],
+            start + direct,
+            output,
+        );
         self.store(&self.blank[end * bytes..], end, output);
     }
 
@@ -83,6 +99,7 @@ impl Sink {
         let Component { offset, step, .. } = self.component;
         let output = output.get_mut(offset + column * step..).unwrap_or_default();
         match self.layout.bytes() {
+            _ if samples.is_empty() => {}
             bytes if bytes == step => output[..samples.len()].copy_from_slice(samples),
             1 => scatter::<1>(samples, step, output),
             _ => scatter::<2>(samples, step, output),
@@ -107,7 +124,7 @@ fn quantise<S: Simd>(
     for (input, output) in line.as_flattened().chunks_exact(2 * bytes).zip(outputs) {
         let mut words = [S::u16s::splat(simd, 0); 2];
         for (words, input) in words.iter_mut().zip(input.chunks_exact(bytes)) {
-            let exact: S::i16s = S::u8s::from_slice(simd, input).bitcast();
+            let exact: S::i16s = vector::load(simd, input, 0);
             *words = (exact.saturating_add(rounding) >> surplus)
                 .max(0)
                 .min(max)

@@ -1,11 +1,12 @@
 //! Reads one component of the input: cropped, in the output's orientation, and with alpha applied.
 
-use fearless_simd::{Level, dispatch};
+use fearless_simd::{Level, Simd, dispatch};
 
 use super::description::{ALPHA, Alpha, Component, Description, Layout, Plane};
 use super::filter::{Axis, Field};
 use super::line::{self, BLOCK, Cache, LINE_BITS, Levels, Word};
 use super::resample::{Grid, Resampler};
+use super::vector;
 use crate::colour::math;
 
 /// Gives the scaled rows of a component.
@@ -35,13 +36,13 @@ impl Source {
         let from = Grid {
             axes: view.axes,
             levels: Levels::of(&view.layout, index),
+            depth: if is_direct {
+                view.layout.depth
+            } else {
+                LINE_BITS
+            },
         };
-        let depth = if is_direct {
-            view.layout.depth
-        } else {
-            LINE_BITS
-        };
-        let resampler = Resampler::new(&from, to, depth, level);
+        let resampler = Resampler::new(&from, to, level);
         let row_words = view.axes[0].count.next_multiple_of(BLOCK);
         Some(Self {
             level,
@@ -55,13 +56,21 @@ impl Source {
     /// Forgets the rows of the last frame.
     pub(super) fn clear(&mut self) {
         self.cache.iter_mut().for_each(Cache::clear);
+
+        let matte = self
+            .matte
+            .iter_mut()
+            .flat_map(|matte| &mut matte.view.strip);
+        for strip in matte.chain(&mut self.view.strip) {
+            strip.number = None;
+        }
     }
 
     pub(super) fn row(&mut self, row: usize, input: &[Plane<&[u8]>]) -> &[Word] {
         let Some(cache) = &mut self.cache else {
             let plane = input[self.view.component.plane];
             self.resampler
-                .select(row, |row| self.view.locate(row, plane.stride).0);
+                .select(row, |row| self.view.locate(row, plane.stride));
             return self.resampler.run(plane.bytes);
         };
 
@@ -79,13 +88,13 @@ impl Source {
 }
 
 /// The samples of a component, as columns and rows of the output.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 struct View {
     layout: Layout,
     component: Component,
     axes: [Axis; 2],
-    /// Whether the output's rows are columns of the plane.
-    is_transposed: bool,
+    /// Set if the output's rows are columns of the plane.
+    strip: Option<Strip>,
 }
 
 impl View {
@@ -105,7 +114,7 @@ impl View {
             layout,
             component: layout.component(index)?,
             axes,
-            is_transposed,
+            strip: is_transposed.then(|| Strip::new(axes[0].count)),
         })
     }
 
@@ -113,55 +122,117 @@ impl View {
     fn is_planar(&self) -> bool {
         let (layout, columns) = (&self.layout, &self.axes[0]);
         let is_native = layout.shift == 0 && !layout.is_big_endian && layout.depth <= LINE_BITS;
-        let is_in_order = !self.is_transposed && !columns.is_reversed;
+        let is_in_order = self.strip.is_none() && !columns.is_reversed;
         is_native && is_in_order && self.component.step == layout.bytes() && columns.count >= BLOCK
     }
 
-    /// The lowest position of a sample of `row`, and the distance to the next one, in bytes.
-    fn locate(&self, row: usize, stride: usize) -> (usize, usize) {
+    /// The position in bytes of the leftmost sample of `row`, which is not transposed.
+    const fn locate(&self, row: usize, stride: usize) -> usize {
         let [columns, rows] = &self.axes;
-        let mut steps = [self.component.step, stride];
-        steps.rotate_left(self.is_transposed.into());
-
-        let start = columns.first * steps[0] + rows.position(row) * steps[1];
-        (self.component.offset + start, columns.step * steps[0])
+        rows.position(row) * stride + self.component.offset + columns.first * self.component.step
     }
 
-    fn unpack(&self, level: Level, row: usize, input: &[Plane<&[u8]>], line: &mut [Word]) {
-        let plane = input[self.component.plane];
-        let (start, step) = self.locate(row, plane.stride);
-        let line = &mut line[..self.axes[0].count];
-        dispatch!(level, _ => self.unpack_from(&plane.bytes[start..], step, line));
+    fn unpack(&mut self, level: Level, row: usize, input: &[Plane<&[u8]>], line: &mut [Word]) {
+        let [columns, rows] = self.axes;
+        let (component, plane) = (self.component, input[self.component.plane]);
+        let (bytes, step) = if let Some(strip) = &mut self.strip {
+            let byte = component.offset + rows.position(row) * component.step;
+            (
+                strip.column(level, plane, &columns, byte),
+                size_of::<Word>(),
+            )
+        } else {
+            (
+                &plane.bytes[self.locate(row, plane.stride)..],
+                columns.step * component.step,
+            )
+        };
+
+        let line = &mut line[..columns.count];
+        dispatch!(level, _ => unpack(&self.layout, bytes, step, columns.is_reversed, line));
+    }
+}
+
+/// A few neighbouring columns of a plane, stored as rows. Reading each column by itself would fetch
+/// a cache line for every sample.
+#[derive(Debug, Clone)]
+struct Strip {
+    /// Which strip of the plane this is, from the left.
+    number: Option<usize>,
+    words: Vec<Word>,
+    spare: Vec<Word>,
+}
+
+impl Strip {
+    const BYTES: usize = 64;
+    const WORDS: usize = Self::BYTES / size_of::<Word>();
+
+    fn new(rows: usize) -> Self {
+        let words = line::new(rows).repeat(Self::WORDS);
+        Self {
+            number: None,
+            spare: words.clone(),
+            words,
+        }
+    }
+
+    /// The samples at `byte` of each of `rows`, one word apart.
+    fn column(&mut self, level: Level, plane: Plane<&[u8]>, rows: &Axis, byte: usize) -> &[u8] {
+        let (number, byte) = (byte / Self::BYTES, byte % Self::BYTES);
+        if self.number.replace(number) != Some(number) {
+            dispatch!(level, simd => self.read(simd, plane, rows, number * Self::BYTES));
+        }
+
+        let start = byte / 2 * self.words.len() / Self::WORDS;
+        &self.words[start..].as_flattened()[byte % 2..]
     }
 
     #[inline(always)]
-    fn unpack_from(&self, bytes: &[u8], step: usize, line: &mut [Word]) {
-        // The compiler vectorises a constant step.
-        match (self.layout.bytes(), step) {
-            (1, 1) => gather::<1>(bytes, 1, line),
-            (1, 2) => gather::<1>(bytes, 2, line),
-            (1, 3) => gather::<1>(bytes, 3, line),
-            (1, 4) => gather::<1>(bytes, 4, line),
-            (1, _) => gather::<1>(bytes, step, line),
-            (_, 2) => gather::<2>(bytes, 2, line),
-            (_, 4) => gather::<2>(bytes, 4, line),
-            (_, 8) => gather::<2>(bytes, 8, line),
-            _ => gather::<2>(bytes, step, line),
-        }
-        if self.axes[0].is_reversed {
-            line.reverse();
-        }
-        if self.layout.is_big_endian && self.layout.bytes() == 2 {
-            for word in line.iter_mut() {
-                *word = u16::from_be_bytes(*word).to_le_bytes();
+    fn read<S: Simd>(&mut self, simd: S, plane: Plane<&[u8]>, rows: &Axis, start: usize) {
+        let (copies, _) = self
+            .words
+            .as_flattened_mut()
+            .as_chunks_mut::<{ Self::BYTES }>();
+        for (index, copy) in copies[..rows.count].iter_mut().enumerate() {
+            let bytes = &plane.bytes[(rows.first + index * rows.step) * plane.stride + start..];
+            match bytes.first_chunk() {
+                Some(whole) => *copy = *whole,
+                None => copy[..bytes.len()].copy_from_slice(bytes),
             }
         }
+        vector::deal::<S, S::i16s>(simd, &mut self.words, &mut self.spare, Self::WORDS);
+    }
+}
 
-        let (shift, spare) = (self.layout.shift & 15, (16 - self.layout.depth) & 15);
-        for word in line {
-            let sample = u16::from_le_bytes(*word) >> shift << spare;
-            *word = (sample >> (15 - LINE_BITS)).div_ceil(2).to_le_bytes();
+/// Fills `line` from samples that are `step` bytes apart.
+#[inline(always)]
+fn unpack(layout: &Layout, bytes: &[u8], step: usize, is_reversed: bool, line: &mut [Word]) {
+    // The compiler vectorises a constant step.
+    match (layout.bytes(), step) {
+        (1, 1) => gather::<1>(bytes, 1, line),
+        (1, 2) => gather::<1>(bytes, 2, line),
+        (1, 3) => gather::<1>(bytes, 3, line),
+        (1, 4) => gather::<1>(bytes, 4, line),
+        (1, _) => gather::<1>(bytes, step, line),
+        (_, 2) => gather::<2>(bytes, 2, line),
+        (_, 4) => gather::<2>(bytes, 4, line),
+        (_, 8) => gather::<2>(bytes, 8, line),
+        _ => gather::<2>(bytes, step, line),
+    }
+
+    if is_reversed {
+        line.reverse();
+    }
+    if layout.is_big_endian && layout.bytes() == 2 {
+        for word in line.iter_mut() {
+            *word = u16::from_be_bytes(*word).to_le_bytes();
         }
+    }
+
+    let (shift, spare) = (layout.shift & 15, (16 - layout.depth) & 15);
+    for word in line {
+        let sample = u16::from_le_bytes(*word) >> shift << spare;
+        *word = (sample >> (15 - LINE_BITS)).div_ceil(2).to_le_bytes();
     }
 }
 
@@ -198,17 +269,17 @@ impl Matte {
 
         let mut view = View {
             component: layout.alpha?,
-            ..*colour
+            ..colour.clone()
         };
         let mut subsampling = layout.subsampling(index);
-        subsampling.rotate_left(view.is_transposed.into());
+        subsampling.rotate_left(description.is_transposed().into());
         for (axis, subsampling) in view.axes.iter_mut().zip(subsampling) {
             axis.first *= subsampling.step();
             axis.step *= subsampling.step();
         }
         Some(Self {
-            view,
             line: line::new(view.axes[0].count),
+            view,
             divides: description.alpha == Alpha::Unpremultiply,
             black: math::narrow(Levels::of(layout, index).zero),
             opaque: math::narrow(Levels::of(layout, ALPHA).span.round()),

@@ -42,14 +42,17 @@ proptest! {
 
     #[test]
     fn samples_match_the_reference(description in descriptions(), seed: u64) {
-        // Random Y′CbCr is far outside the gamut, where a line has no room.
+        let (input, output) = (&description.input, &description.output);
         let changes_colours = reference::changes_colours(&description);
-        let frame = Frame::noise(description.input, seed, if changes_colours { 30 } else { 100 });
+        let has_short_weights = !changes_colours && (input.depth, output.depth) == (8, 8);
+        // Random Y′CbCr is far outside the gamut, where a line has no room. The error of a short
+        // weight grows with the contrast.
+        let contrast = if changes_colours || has_short_weights { 30 } else { 100 };
+        let frame = Frame::noise(*input, seed, contrast);
         let found = frame.converted(&description);
 
-        let output = &description.output;
-        let dithers = !changes_colours && description.input.depth > 8 && output.depth == 8;
-        let rounding = if dithers { 0.875 } else { 0.5 };
+        let dithers = !changes_colours && input.depth > 8 && output.depth == 8;
+        let rounding = if dithers { 0.875 } else if has_short_weights { 2.0 } else { 0.5 };
         let share = if description.colour.is_empty() { 0.0005 } else { 0.002 };
         let tolerance = rounding + share * f64::from(1 << output.depth);
 
