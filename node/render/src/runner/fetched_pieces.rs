@@ -38,8 +38,9 @@ pub(super) struct Join<'a> {
     pub(super) folder: &'a Path,
 }
 
+/// Why a piece could not be read from the origin.
 #[derive(Debug, thiserror::Error)]
-enum Error {
+pub(super) enum Error {
     #[error(transparent)]
     Origin(#[from] origin::Error),
     #[error("{0}")]
@@ -50,6 +51,19 @@ enum Error {
     Hash(String),
     #[error("{}", .0.message)]
     Disk(Failure),
+}
+
+impl Error {
+    /// Whether rendering the piece again helps, unlike while the origin is down or unmounted.
+    pub(super) fn is_lost(&self, origin: &Origin) -> bool {
+        match self {
+            Self::Origin(origin::Error::TooLarge { .. }) | Self::Manifest(_) | Self::Hash(_) => {
+                true
+            }
+            Self::Origin(error) => error.is_not_found() && origin.read_problem().is_none(),
+            Self::Interrupted(_) | Self::Disk(_) => false,
+        }
+    }
 }
 
 /// The progress of the worker, as the second half after `fetched`. Without pieces, that is empty.
@@ -112,7 +126,7 @@ impl AttemptContext {
             match result {
                 Ok(value) => found.push(value),
                 Err(Error::Disk(failure)) => return Err(failure.into()),
-                Err(error) if reader.is_lost(&error) => {
+                Err(error) if error.is_lost(reader.origin) => {
                     self.log_line(job, &format!("{unit} is rendered again: {error}."));
                     lost.push(*unit);
                 }
@@ -235,17 +249,6 @@ impl Reader<'_> {
             return Err(Error::Hash(key));
         }
         Ok(())
-    }
-
-    /// Whether rendering the piece again helps, unlike while the origin is down or unmounted.
-    fn is_lost(&self, error: &Error) -> bool {
-        match error {
-            Error::Origin(origin::Error::TooLarge { .. }) | Error::Manifest(_) | Error::Hash(_) => {
-                true
-            }
-            Error::Origin(error) => error.is_not_found() && self.origin.read_problem().is_none(),
-            Error::Interrupted(_) | Error::Disk(_) => false,
-        }
     }
 }
 

@@ -14,30 +14,21 @@ use catalog::playback::DeliveryCommand;
 use coordinator::raft;
 use futures::stream::{self, StreamExt as _};
 use media::hls::{manifest, names};
-use node_storage::origin::{self, Origin};
-use protocol::failure::{Failure, FailureClass, FailureCode};
+use node_storage::origin::Origin;
+use protocol::failure::{Failure, FailureCode};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::worker::StringoutAudioTask;
 use tracing::warn;
 
-use super::attempt::blocking;
+use super::attempt::{blocking, resource};
+use super::fetched_pieces::Error;
 
 /// Name of the file in the attempt's scratch folder.
 pub(super) const FILE_NAME: &str = "joined.pcm";
 /// Number of pieces that are read concurrently. Each is held in memory.
 const READS_AT_ONCE: usize = 8;
 const SAMPLE_BYTES: u64 = StringoutAudioTask::SAMPLE_BYTES;
-
-#[derive(Debug, thiserror::Error)]
-enum Error {
-    #[error(transparent)]
-    Origin(#[from] origin::Error),
-    #[error(transparent)]
-    Manifest(#[from] manifest::Error),
-    #[error("{0} does not match its hash")]
-    Hash(String),
-}
 
 /// Writes a sparse file of `samples` samples, which is silent where there is no input.
 pub(super) async fn write(
@@ -108,11 +99,7 @@ async fn failed(
     input: AudioInput,
     error: Error,
 ) -> Failure {
-    let is_lost = match &error {
-        Error::Origin(origin::Error::TooLarge { .. }) | Error::Manifest(_) | Error::Hash(_) => true,
-        Error::Origin(error) => error.is_not_found() && origin.read_problem().is_none(),
-    };
-    if is_lost {
+    if error.is_lost(origin) {
         let generation = input.generation;
         let lose = Command::Delivery(DeliveryCommand::LoseGeneration { generation });
         if let Err(error) = catalogue.propose(Caller::Node, lose).await {
@@ -124,12 +111,7 @@ async fn failed(
 
 fn unreadable(detail: &str) -> Failure {
     let message = "The node could not read the string-out's audio from the origin. See the node's log for details.";
-    Failure::new(
-        FailureClass::Resource,
-        FailureCode::InputNotRead,
-        message,
-        detail,
-    )
+    resource(FailureCode::InputNotRead, message, detail)
 }
 
 #[cfg(test)]
