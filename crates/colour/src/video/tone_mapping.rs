@@ -16,7 +16,8 @@
 use pixels::colour::{Lut, Step};
 
 use crate::curves;
-use crate::math::{self, Rgb};
+use crate::gamut::{self, Gamut};
+use crate::math::{self, Matrix, Rgb};
 
 /// Transfer function of the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,7 +58,13 @@ const GAMMA: f32 = 2.4;
 
 /// The step that converts the R′G′B′ of `source` to SDR in BT.709. It takes a while to compute.
 pub fn step(source: Source) -> Step {
-    Step::Lut(Lut::from_fn(&|rgb| source.to_sdr(rgb)))
+    let gamut = Gamut::bradford(match source.primaries {
+        Primaries::Bt2020 => gamut::BT2020,
+        Primaries::P3 => gamut::P3,
+        Primaries::Bt709 => gamut::BT709,
+    });
+    let to_bt709 = Matrix::new(gamut.to(&Gamut::REC709));
+    Step::Lut(Lut::from_fn(&|rgb| source.to_sdr(rgb, &to_bt709)))
 }
 
 /// Decodes PQ (ST 2084) to a fraction of 10 000 nits.
@@ -94,29 +101,6 @@ fn hlg_to_scene(code: f32) -> f32 {
 /// Contribution of each primary to the luminance.
 const BT2020_LUMA: Rgb = [0.2627, 0.6780, 0.0593];
 const BT709_LUMA: Rgb = [0.2126, 0.7152, 0.0722];
-/// Converts BT.2020 to BT.709 primaries (ITU-R BT.2407, 2).
-const BT2020_TO_BT709: [Rgb; 3] = [
-    [1.6605, -0.5876, -0.0728],
-    [-0.1246, 1.1329, -0.0083],
-    [-0.0182, -0.1006, 1.1187],
-];
-/// Converts P3 with a D65 white point (SMPTE EG 432-1) to BT.709 primaries.
-const P3_TO_BT709: [Rgb; 3] = [
-    [1.2249, -0.2249, 0.0],
-    [-0.0421, 1.0421, 0.0],
-    [-0.0196, -0.0786, 1.0982],
-];
-const UNCHANGED: [Rgb; 3] = [[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]];
-
-impl Primaries {
-    const fn to_bt709(self) -> [Rgb; 3] {
-        match self {
-            Self::Bt2020 => BT2020_TO_BT709,
-            Self::P3 => P3_TO_BT709,
-            Self::Bt709 => UNCHANGED,
-        }
-    }
-}
 
 fn luminance(light: Rgb, luma: Rgb) -> f32 {
     light
@@ -165,7 +149,7 @@ impl Source {
     }
 
     /// Converts non-linear RGB of the source to that of SDR.
-    fn to_sdr(self, rgb: Rgb) -> Rgb {
+    fn to_sdr(self, rgb: Rgb, to_bt709: &Matrix) -> Rgb {
         let light = self.to_linear(rgb);
         let brightest = light.iter().copied().fold(0.0, f32::max);
         // The same factor for all three components preserves the hue.
@@ -176,10 +160,7 @@ impl Source {
         };
         let bt2020 = light.map(|light| light * share);
         // Clip colours outside the BT.709 gamut to its boundary.
-        let mut sdr = self
-            .primaries
-            .to_bt709()
-            .map(|row| luminance(bt2020, row).max(0.0));
+        let mut sdr = to_bt709.apply(bt2020).map(|light| light.max(0.0));
         // Colours that are too bright are desaturated towards grey of the same luminance: clipping
         // each component would change the hue.
         let grey = luminance(sdr, BT709_LUMA).min(1.0);

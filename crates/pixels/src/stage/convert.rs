@@ -125,21 +125,10 @@ const fn kr_kb(layout: &Layout) -> Option<(f64, f64)> {
     }
 }
 
-const IDENTITY: [[f64; 3]; 3] = [[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]];
-
 /// Converts the codes of `layout` to R′G′B′ (ITU-T H.273, 8.3).
 fn decoding(layout: &Layout) -> Step {
-    let rows = kr_kb(layout).map_or(IDENTITY, |(kr, kb)| {
-        let (red, blue, kg) = (2.0 * (1.0 - kr), 2.0 * (1.0 - kb), 1.0 - kr - kb);
-        [
-            [1.0, 0.0, red],
-            [1.0, -blue * kb / kg, -red * kr / kg],
-            [1.0, blue, 0.0],
-        ]
-    });
-
     let levels = [0, 1, 2].map(|index| Levels::of(layout, index));
-    Step::Matrix(rows.map(|row| {
+    Step::Matrix(matrices(layout)[0].map(|row| {
         let [a, b, c] = [0, 1, 2].map(|index| row[index] / levels[index].span);
         let offset = a * levels[0].zero + b * levels[1].zero + c * levels[2].zero;
         [a, b, c, -offset].map(math::narrow)
@@ -148,18 +137,24 @@ fn decoding(layout: &Layout) -> Step {
 
 /// The inverse of [`decoding`].
 fn encoding(layout: &Layout) -> Step {
-    let rows = kr_kb(layout).map_or(IDENTITY, |(kr, kb)| {
-        let (red, blue, kg) = (2.0 * (1.0 - kr), 2.0 * (1.0 - kb), 1.0 - kr - kb);
-        [
-            [kr, kg, kb],
-            [-kr / blue, -kg / blue, 0.5],
-            [0.5, -kg / red, -kb / red],
-        ]
-    });
-
     Step::Matrix([0, 1, 2].map(|index| {
         let Levels { zero, span } = Levels::of(layout, index);
-        let [a, b, c] = rows[index].map(|weight| weight * span);
+        let [a, b, c] = matrices(layout)[1][index].map(|weight| weight * span);
         [a, b, c, zero].map(math::narrow)
     }))
+}
+
+/// The matrices from the components of `layout` to R′G′B′, and back.
+fn matrices(layout: &Layout) -> [[[f64; 3]; 3]; 2] {
+    let Some((kr, kb)) = kr_kb(layout) else {
+        return [[[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]]; 2];
+    };
+
+    let (red, blue, kg) = (2.0 * (1.0 - kr), 2.0 * (1.0 - kb), 1.0 - kr - kb);
+    let green = [1.0, -blue * kb / kg, -red * kr / kg];
+    let (cb, cr) = ([-kr / blue, -kg / blue, 0.5], [0.5, -kg / red, -kb / red]);
+    [
+        [[1.0, 0.0, red], green, [1.0, blue, 0.0]],
+        [[kr, kg, kb], cb, cr],
+    ]
 }

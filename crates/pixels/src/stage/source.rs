@@ -149,7 +149,10 @@ impl View {
         };
 
         let line = &mut line[..columns.count];
-        dispatch!(level, _ => unpack(&self.layout, bytes, step, columns.is_reversed, line));
+        dispatch!(level, _ => unpack(&self.layout, bytes, step, line));
+        if columns.is_reversed && self.strip.is_none() {
+            line.reverse();
+        }
     }
 }
 
@@ -194,7 +197,8 @@ impl Strip {
             .as_flattened_mut()
             .as_chunks_mut::<{ Self::BYTES }>();
         for (index, copy) in copies[..rows.count].iter_mut().enumerate() {
-            let bytes = &plane.bytes[(rows.first + index * rows.step) * plane.stride + start..];
+            let bytes = &plane.bytes[rows.position(index) * plane.stride + start..];
+            vector::prefetch(simd, bytes, 2 * Self::BYTES);
             match bytes.first_chunk() {
                 Some(whole) => *copy = *whole,
                 None => copy[..bytes.len()].copy_from_slice(bytes),
@@ -206,7 +210,7 @@ impl Strip {
 
 /// Fills `line` from samples that are `step` bytes apart.
 #[inline(always)]
-fn unpack(layout: &Layout, bytes: &[u8], step: usize, is_reversed: bool, line: &mut [Word]) {
+fn unpack(layout: &Layout, bytes: &[u8], step: usize, line: &mut [Word]) {
     // The compiler vectorises a constant step.
     match (layout.bytes(), step) {
         (1, 1) => gather::<1>(bytes, 1, line),
@@ -220,9 +224,6 @@ fn unpack(layout: &Layout, bytes: &[u8], step: usize, is_reversed: bool, line: &
         _ => gather::<2>(bytes, step, line),
     }
 
-    if is_reversed {
-        line.reverse();
-    }
     if layout.is_big_endian && layout.bytes() == 2 {
         for word in line.iter_mut() {
             *word = u16::from_be_bytes(*word).to_le_bytes();
