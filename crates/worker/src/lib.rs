@@ -254,7 +254,8 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             return Ok(Output::DecodedAudio);
         }
         Task::Inspect(task) => {
-            jobs::inspect::run(task, &request.input, &output)?;
+            let png = source::sequence::inspect::png(task, &request.input)?;
+            output.write_unlisted(worker::InspectTask::FILE, &png)?;
             return Ok(Output::Image);
         }
         Task::Engine(_) => {

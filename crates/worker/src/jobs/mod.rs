@@ -5,7 +5,6 @@ pub mod demo_video;
 pub(crate) mod fallback;
 pub mod file;
 pub mod gpu;
-pub(crate) mod inspect;
 pub mod ladder;
 pub mod probe;
 pub(crate) mod signatures;

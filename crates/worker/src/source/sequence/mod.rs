@@ -4,6 +4,7 @@
 //! files, every pipeline that opens it gets the decoded frames as plain RGB video.
 
 mod decode;
+pub(crate) mod inspect;
 mod parallel;
 mod playback;
 mod probe;
@@ -41,7 +42,7 @@ pub(crate) const REPORTED_MAX: usize = 1000;
 /// Maximum length of the reason for a bad frame, in characters.
 const REASON_MAX: usize = 200;
 /// The reason for a frame whose file is gone.
-pub(crate) const DELETED: &str = "The file was deleted from storage.";
+const DELETED: &str = "The file was deleted from storage.";
 /// The reason for a frame that never had a file.
 const MISSING: &str = "The frame is missing.";
 
@@ -192,7 +193,7 @@ impl Sequence {
 }
 
 /// Runs a decoder. If it panics, only that frame is lost.
-pub(crate) fn guarded<T>(decode: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+fn guarded<T>(decode: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     catch_unwind(AssertUnwindSafe(decode)).unwrap_or_else(|_| {
         Err(frames::Error::Damaged("the decoder failed on it".to_owned()).into())
     })

@@ -6,13 +6,12 @@ use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::sequence::{Format, complete};
 use protocol::worker::InspectTask;
 
+use super::{DELETED, Error, guarded, mounted};
 use crate::base::pipeline::internal;
-use crate::source::sequence::{DELETED, Error, guarded, mounted};
-use crate::write::output::Output;
 
-/// Writes the image for the sequence that is mounted at `path`. Unlike a render, it never holds
+/// The image for the sequence that is mounted at `path`. Unlike a render, it never holds
 /// another frame in place of a bad one.
-pub(crate) fn run(task: &InspectTask, path: &str, output: &Output) -> Result<(), Failure> {
+pub(crate) fn png(task: &InspectTask, path: &str) -> Result<Vec<u8>, Failure> {
     let found = mounted(path).zip(task.probe.sequence());
     let (sequence, settings) = found.ok_or_else(|| internal("no frames were supplied"))?;
     let decoder = sequence.decoder(settings.transform, settings.layer.clone())?;
@@ -56,5 +55,5 @@ pub(crate) fn run(task: &InspectTask, path: &str, output: &Output) -> Result<(),
     pixels
         .write_with_encoder(encoder)
         .map_err(|error| internal(&error.to_string()))?;
-    output.write_unlisted(InspectTask::FILE, &png)
+    Ok(png)
 }
