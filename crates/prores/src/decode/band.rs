@@ -30,7 +30,8 @@ impl Band<'_> {
 
         for slices in self.slices.chunks(PLANES) {
             for plane in 0..3 {
-                result = result.and(batch.decode(self.frame, slices, plane, self.size));
+                let decoded = batch.decode(self.frame, slices, plane, self.size);
+                result = result.and(decoded);
                 dispatch!(self.frame.simd, simd => match self.size {
                     Size::Half => self.write::<_, 4>(simd, &batch, slices, plane),
                     Size::Full => self.write::<_, 8>(simd, &batch, slices, plane),

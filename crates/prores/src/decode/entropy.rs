@@ -6,6 +6,8 @@
 //! A plane has the DC coefficients of all its blocks, then the first AC coefficient of all blocks,
 //! and so on. The higher frequencies come last, so half size doesn't read them.
 
+#![expect(clippy::needless_bitwise_bool, reason = "`&&` would be a branch")]
+
 use std::hint::select_unpredictable as select;
 
 use fearless_simd::{Level, dispatch};

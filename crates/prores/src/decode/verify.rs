@@ -95,13 +95,13 @@ fn check_alpha(data: &[u8], bits: u32, pixels: usize) -> Result<(), Error> {
             bits + 1
         };
 
-        let (repeats, run_bits) = match window << difference_bits >> 48 {
+        let (repeats, run_bits) = match (window << difference_bits >> 48) as u16 {
             0x8000.. => (0, 1),
             short @ 0x0800.. => (short >> 11, 5),
             long => (long, 16),
         };
         position += (difference_bits + run_bits) as usize;
-        count += 1 + repeats as usize;
+        count += 1 + usize::from(repeats);
     }
 
     let is_complete = count == pixels && position.div_ceil(8) == data.len();
