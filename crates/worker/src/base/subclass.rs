@@ -10,13 +10,6 @@ pub(crate) fn pad_template(name: &str, caps: &gst::Caps) -> gst::PadTemplate {
         .expect("the name of a pad that always exists has no placeholder")
 }
 
-/// Caps for raw video in any of these `formats`.
-pub(crate) fn video_caps(formats: impl IntoIterator<Item = gst_video::VideoFormat>) -> gst::Caps {
-    gst_video::VideoCapsBuilder::new()
-        .format_list(formats)
-        .build()
-}
-
 /// Implements `metadata` and `pad_templates` inside an `impl ElementImpl`. It is a macro, because
 /// each element needs its own statics. `sink` and `src` are the caps of the element's pads.
 macro_rules! describe_element {

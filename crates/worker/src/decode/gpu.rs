@@ -63,7 +63,7 @@ fn keep_first_fields(deinterlacer: &gst::Element) -> Result<(), Failure> {
     let arrived = Arc::clone(&is_due);
 
     on_buffer(&pad_of(deinterlacer, "sink")?, move |_, _| {
-        arrived.store(true, Ordering::Relaxed)
+        arrived.store(true, Ordering::Relaxed);
     });
     filter_buffers(&pad_of(deinterlacer, "src")?, move |_, _| {
         is_due.swap(false, Ordering::Relaxed)

@@ -18,7 +18,7 @@ use crate::decode::gate;
 const RATE: u32 = 25;
 const SAMPLE_RATE: u32 = 48_000;
 const SAMPLES_PER_BUFFER: u32 = 1024;
-const TIMEOUT: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Writes an MP4 file of about `seconds` seconds: 1080p25 with a quiet tone.
 pub fn write(file: &Path, seconds: u32) -> anyhow::Result<()> {

@@ -19,7 +19,7 @@ pub enum Value {
     Text(String),
     Fraction(u32, u32),
     /// Any of these values, in order of preference.
-    List(Vec<Value>),
+    List(Vec<Self>),
     Caps(Caps),
 }
 
@@ -71,7 +71,7 @@ pub struct Caps {
     pub(super) memory: Option<&'static str>,
     pub(super) fields: Vec<(&'static str, Value)>,
     /// The next choice.
-    pub(super) alternative: Option<Box<Caps>>,
+    pub(super) alternative: Option<Box<Self>>,
 }
 
 pub const fn caps(media_type: &'static str) -> Caps {

@@ -29,10 +29,10 @@ pub(super) fn keep_in_sync(decoder: &gst::Element) -> Result<(), Failure> {
     let at_source = Arc::clone(&at_sink);
 
     on_buffer(&pad_of(decoder, "sink")?, move |_, buffer| {
-        at_sink.lock().start_packet(buffer.pts())
+        at_sink.lock().start_packet(buffer.pts());
     });
     on_buffer(&pad_of(decoder, "src")?, move |_, buffer| {
-        at_source.lock().correct(buffer)
+        at_source.lock().correct(buffer);
     });
     Ok(())
 }

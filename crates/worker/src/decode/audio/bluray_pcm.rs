@@ -11,7 +11,7 @@ use crate::base::pipeline::{Element, own_element};
 const SAMPLE_BYTES: usize = 3;
 
 glib::wrapper! {
-    struct Decoder(ObjectSubclass<imp::Decoder>)
+    pub(crate) struct Decoder(ObjectSubclass<imp::Decoder>)
         @extends gst_audio::AudioDecoder, gst::Element, gst::Object;
 }
 

@@ -24,7 +24,7 @@ pub(super) fn install(decoder: &gst::Element, repair: Repair) {
     let coded: Arc<Mutex<Option<gst::Buffer>>> = Arc::default();
     let newest = Arc::clone(&coded);
     on_buffer(&input, move |_, buffer| {
-        *newest.lock() = Some(buffer.clone())
+        *newest.lock() = Some(buffer.clone());
     });
 
     filter_buffers(&output, move |pad, buffer| {
