@@ -43,7 +43,7 @@ fn run(source: Pipeline, input: Option<gst::Buffer>, plan: &Plan) -> Result<gst:
         running.app_source()?.push_buffer(input).unwrap();
     }
 
-    let sample = running.next_sample(0, Duration::from_secs(60))?;
+    let sample = running.next_sample(0, Duration::from_mins(1))?;
     Ok(sample.unwrap().buffer_owned().unwrap())
 }
 

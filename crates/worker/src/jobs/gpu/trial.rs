@@ -6,7 +6,6 @@
 
 use std::time::Duration;
 
-use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder};
 use protocol::media::{Rendition, Resolution, VideoCodec};

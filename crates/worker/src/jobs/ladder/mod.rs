@@ -47,7 +47,7 @@ pub(crate) fn run(
     let mut rest = task.clone();
     rest.renditions.retain(|rendition| !is_done(rendition));
     let pipeline = match shared {
-        Some(shared) => pipeline::with_shared_decoder(&rest, &task.renditions, &shared.decoder)?,
+        Some(shared) => pipeline::with_shared_decoder(&rest, &task.renditions, &shared.elements)?,
         None => pipeline::of(&rest, &task.renditions, gpu)?,
     };
     let decoding = open(&rest, &pipeline, input)?;

@@ -53,12 +53,12 @@ pub(crate) fn encode(
         Format::Jpeg(quality) => {
             let frame = convert(VideoFormat::I420, JPEG)?;
             let encoder = element("jpegenc").set("quality", quality);
-            run(encoder, frame.caps_owned(), padding::padded(&frame))
+            run(encoder, &frame, padding::padded(&frame))
         }
         Format::WebP(quality) if webp::has_element_for(size) => {
             let frame = convert(VideoFormat::I420, WEBP)?;
             let encoder = element("webpenc").set("quality", quality).set("speed", 2);
-            run(encoder, frame.caps_owned(), frame.buffer_owned())
+            run(encoder, &frame, frame.buffer_owned())
         }
         Format::WebP(_) => {
             let frame = convert(VideoFormat::Rgba, JPEG)?;
@@ -80,10 +80,10 @@ pub(crate) fn fit_width(size: Resolution, width: u32) -> Resolution {
     .even()
 }
 
-/// Passes one frame through `encoder`.
+/// Passes one `frame`, which has the caps of `format`, through `encoder`.
 fn run(
     encoder: Element,
-    caps: Option<gst::Caps>,
+    format: &gst::Sample,
     frame: Option<gst::Buffer>,
 ) -> Result<Vec<u8>, Failure> {
     let mut frame = frame.ok_or_else(|| internal("an image cannot be read"))?;
@@ -91,7 +91,7 @@ fn run(
 
     let running = Running::build(&chain![app_source(), encoder, app_sink(0, 0)])?;
     let source = running.app_source()?;
-    source.set_caps(caps.as_ref());
+    source.set_caps(format.caps_owned().as_ref());
     running.play()?;
     source
         .push_buffer(frame)

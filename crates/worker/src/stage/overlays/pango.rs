@@ -3,7 +3,6 @@
 //! No element for that is on every system, so this uses `rsvgoverlay` or else `textrender`.
 
 use gst::glib::markup_escape_text;
-use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::elements::{SVG, TEXT};
 
