@@ -54,7 +54,8 @@ impl Client {
         path: &str,
         form: Option<&str>,
     ) -> Result<T, Error> {
-        let mut request = form.map_or(Request::get(path, &[]), |it| Request::form(path, it));
+        let mut request =
+            form.map_or_else(|| Request::get(path, &[]), |it| Request::form(path, it));
         request.timeout = Some(super::DOWNLOAD_MAX);
         self.parse(&Box::pin(self.exchange(&request)).await?)
     }

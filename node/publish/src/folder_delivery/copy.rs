@@ -9,7 +9,6 @@ use media::hls::{manifest, names};
 use node_base::runtime::blocking;
 use node_storage::edge::{self, Edge};
 use node_storage::origin::key_of;
-use protocol::job::Unit;
 use protocol::media::manifest::Object;
 
 use super::Error;
@@ -30,19 +29,16 @@ impl RenderedFile {
     ///
     /// # Errors
     /// The origin cannot be read.
-    pub(super) async fn find(
-        edge: &Edge,
-        generation: &Generation,
-        unit: Unit,
-    ) -> Result<Self, Error> {
+    pub(super) async fn find(edge: &Edge, generation: &Generation) -> Result<Self, Error> {
+        let unit = generation.file_unit();
         let key = key_of(generation, &names::unit_manifest(unit));
         let bytes = edge.get(&key).await?;
         let manifest =
             manifest::parse(unit, &bytes).map_err(|error| Error::Origin(error.to_string()))?;
-        let object = match unit {
-            Unit::Proxy => manifest.proxy.map(|proxy| proxy.object),
-            _ => manifest.subclip,
-        };
+        let object = manifest
+            .proxy
+            .map(|proxy| proxy.object)
+            .or(manifest.subclip);
         let object = object.ok_or_else(|| Error::Origin(format!("{key} does not list a file")))?;
         let key = key_of(generation, &object.name);
         Ok(Self { key, object })

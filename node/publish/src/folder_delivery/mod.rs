@@ -45,7 +45,6 @@ use node_storage::mount::Mount;
 use parking_lot::Mutex;
 use plan::{Plan, Write};
 use protocol::id::{BlobHash, NodeId, VideoId};
-use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 use queue::{Queue, Step, turn};
 use tokio::sync::watch;
@@ -592,30 +591,28 @@ impl Service {
                 return Err(Error::Busy);
             }
         }
-        let (video, generation, unit) = match (&write.subject, write.source) {
-            (Subject::Proxy { video, .. }, Source::Proxy { generation, .. }) => {
-                (*video, generation, Unit::Proxy)
-            }
-            (Subject::Subclip { video, .. }, Source::Subclip { generation }) => {
-                (*video, generation, Unit::Subclip)
-            }
-            _ => return self.write_list(folder, write, now).await,
+        let (Source::Proxy { generation, .. } | Source::Subclip { generation }) = write.source
+        else {
+            return self.write_list(folder, write, now).await;
         };
-        // The project may have been restricted since the plan was made.
-        let is_excluded = self.catalog.read(|all| {
-            let found = all.video(video).zip(self.rules.as_ref());
-            found.is_some_and(|(video, rules)| !rules.includes(video))
-        });
-        let generation = self.catalog.read(|all| all.generation(generation).cloned());
-        let Some(generation) = generation.filter(|_| !is_excluded) else {
+        let Some(generation) = self.catalog.read(|all| all.generation(generation).cloned()) else {
             return Ok(true);
         };
+
+        // The project may have been restricted since the plan was made.
+        let is_excluded = self.catalog.read(|all| {
+            let found = all.video(generation.video).zip(self.rules.as_ref());
+            found.is_some_and(|(video, rules)| !rules.includes(video))
+        });
+        if is_excluded {
+            return Ok(true);
+        }
         // The file may also have become outdated.
         if self.catalog.read(|all| all.is_outdated(generation.id)) && !self.has_copy(write.source) {
             self.news.forget();
             return Ok(true);
         }
-        let made = RenderedFile::find(&self.edge, &generation, unit).await?;
+        let made = RenderedFile::find(&self.edge, &generation).await?;
         let path = format!("{}.{}", write.path_stem, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);
         let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;

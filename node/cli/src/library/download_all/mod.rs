@@ -109,7 +109,9 @@ pub(super) async fn run(
     });
     let result = result.await;
     download.report.bars.finish();
-    let result = result.and(download.folder.finish());
+    // The saved files get their checksums even after a failure.
+    let finished = download.folder.finish();
+    let result = result.and(finished);
     result.map_err(|error| error.hint("run the same command again to continue"))?;
     download
         .report

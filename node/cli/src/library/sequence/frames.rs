@@ -27,16 +27,16 @@ pub(crate) fn format_ranges(ranges: &[NumberRange]) -> String {
     texts.collect::<Vec<_>>().join(", ")
 }
 
-/// The files of a sequence in ascending order: all, or those in `range`.
+/// The files of a sequence in `range`, in ascending order.
 pub(crate) async fn list(
     client: &Client,
     video: VideoId,
-    range: Option<NumberRange>,
+    range: NumberRange,
 ) -> Result<Vec<FrameFile>, Error> {
     let path = format!("/videos/{video}/frames");
-    let limit = range.map_or(PAGE, |it| PAGE.min(it.last.abs_diff(it.first) + 1));
+    let limit = PAGE.min(range.last.abs_diff(range.first) + 1);
     // The cursor is the number of the previous frame.
-    let mut cursor = range.map(|it| (it.first - 1).to_string());
+    let mut cursor = Some((range.first - 1).to_string());
     let mut files: Vec<FrameFile> = Vec::new();
     loop {
         let mut query = vec![("limit", limit.to_string())];
@@ -44,9 +44,8 @@ pub(crate) async fn list(
         let page: Page<FrameFile> = client.fetch(&path, &query).await?;
         files.extend(page.items);
         cursor = page.next_cursor;
-        let last = files.last().zip(range);
-        if cursor.is_none() || last.is_some_and(|(file, range)| file.number >= range.last) {
-            files.retain(|file| range.is_none_or(|range| contains(range, file.number)));
+        if cursor.is_none() || files.last().is_some_and(|file| file.number >= range.last) {
+            files.retain(|file| contains(range, file.number));
             return Ok(files);
         }
     }

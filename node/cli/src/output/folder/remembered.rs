@@ -196,7 +196,7 @@ impl Folder {
                     return Ok((path, presence));
                 }
                 // No number helps if a file has the name of a parent folder.
-                Presence::Blocked => drop(fs::symlink_metadata(self.root.join(&path))?),
+                Presence::Blocked => fs::symlink_metadata(self.root.join(&path)).map(|_| ())?,
                 Presence::Different | Presence::Unknown => {}
             }
         }

@@ -180,7 +180,7 @@ async fn stored(client: &Client, shot: &Shot, id: VideoId) -> Option<Vec<FrameFi
         return None;
     }
     let (first, last) = (*shot.numbers.first()?, *shot.numbers.last()?);
-    let files = frames::list(client, id, Some(NumberRange { first, last }));
+    let files = frames::list(client, id, NumberRange { first, last });
     files.await.ok()
 }
 

@@ -119,7 +119,7 @@ async fn poll(client: &Client, id: VideoId, pending: &[Frame]) -> Result<Polled,
     let mut unlisted = None;
     if let Some((first, last)) = pending.first().zip(pending.last()) {
         let (first, last) = (first.number, last.number);
-        let files = frames::list(client, id, Some(NumberRange { first, last })).await?;
+        let files = frames::list(client, id, NumberRange { first, last }).await?;
         let found = pending.iter().find(|frame| !frame.is_in(&files));
         unlisted = found.map(|frame| frame.number);
     }
