@@ -4,8 +4,7 @@ use api_types::editing::colour_transform::{self as body, ChosenFor, ColourTransf
 use api_types::editing::file::Impact;
 use api_types::problem::Problem;
 use axum::extract::State;
-use axum::http::{HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use catalog::access::caller::Caller;
 use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::library::video::Video;
@@ -20,8 +19,8 @@ use serde::Deserialize;
 
 use super::impact;
 use crate::error::Error;
-use crate::library::original;
 use crate::server::extract::{Id, Json, Query};
+use crate::server::immutable;
 use crate::state::Api;
 
 const OFF: &str = "off";
@@ -184,16 +183,9 @@ pub(crate) async fn send(api: &Api, name: &str, size: Size) -> Result<Response, 
         Some((format!("{}.cube", lut.name), text))
     });
     let (filename, text) = written.await.ok_or_else(not_found)?;
-    let disposition = original::attachment(&filename);
-    let headers = [
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("text/plain; charset=utf-8"),
-        ),
-        (
-            header::CONTENT_DISPOSITION,
-            HeaderValue::from_str(&disposition).expect("both names are visible ASCII"),
-        ),
-    ];
-    Ok((headers, text).into_response())
+    Ok(immutable::document(
+        "text/plain; charset=utf-8",
+        &filename,
+        text,
+    ))
 }

@@ -3,8 +3,8 @@
 use api_types::problem::Problem;
 use axum::body::Bytes;
 use axum::extract::State;
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::StatusCode;
+use axum::response::Response;
 use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::editing::grade::SetGrade;
@@ -18,8 +18,8 @@ use protocol::id::VideoId;
 use serde::Deserialize;
 
 use crate::error::Error;
-use crate::library::original;
 use crate::server::extract::{Id, Json, Query};
+use crate::server::immutable;
 use crate::state::Api;
 
 /// Set the grade of a video
@@ -130,12 +130,8 @@ pub(crate) async fn export_grade(
         GradeFormat::Cdl => ("cdl", cdl::decision_list(&stem, &grade)),
         GradeFormat::Cc => ("cc", cdl::correction(&stem, &grade)),
     };
-    let disposition = original::attachment(&format!("{stem}.{extension}"));
-    let headers = [
-        (header::CONTENT_TYPE, "application/xml".to_owned()),
-        (header::CONTENT_DISPOSITION, disposition),
-    ];
-    Ok((headers, text).into_response())
+    let filename = format!("{stem}.{extension}");
+    Ok(immutable::document("application/xml", &filename, text))
 }
 
 /// The known folders and the fields of a video, which tell shots with the same name apart.

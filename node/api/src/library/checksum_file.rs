@@ -2,8 +2,7 @@
 
 use api_types::problem::Problem;
 use axum::extract::State;
-use axum::http::{HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use node_base::runtime::{blocking, now};
@@ -16,6 +15,7 @@ use super::sequence::frames::Frames;
 use super::sequence::is_sequence;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
+use crate::server::immutable;
 use crate::state::Api;
 
 /// Query parameters.
@@ -68,15 +68,8 @@ pub(crate) async fn download(
         host: &host,
         version: env!("CARGO_PKG_VERSION"),
     });
-    let kind = HeaderValue::from_static("application/xml");
-    let mut response = ([(header::CONTENT_TYPE, kind)], text).into_response();
     let name = fitted(&name, ".mhl");
-    if let Ok(name) = HeaderValue::try_from(original::attachment(&name)) {
-        response
-            .headers_mut()
-            .insert(header::CONTENT_DISPOSITION, name);
-    }
-    Ok(response)
+    Ok(immutable::document("application/xml", &name, text))
 }
 
 /// Returns the name of an image sequence, and an entry for each of its files.

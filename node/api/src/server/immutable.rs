@@ -123,6 +123,13 @@ pub(crate) async fn file(
     Ok(response)
 }
 
+/// Responds with a generated document, as a download named `filename`.
+pub(crate) fn document(content_type: &'static str, filename: &str, text: String) -> Response {
+    let mut response = ([(header::CONTENT_TYPE, content_type)], text).into_response();
+    set_filename(&mut response, filename);
+    response
+}
+
 /// Makes a browser save the response as `filename`.
 pub(crate) fn set_filename(response: &mut Response, filename: &str) {
     let value = HeaderValue::from_str(&original::attachment(filename));

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use api_types::problem::Problem;
 use api_types::transcript::frame_at;
 use axum::extract::State;
-use axum::http::{HeaderValue, header};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use catalog::transcript::is_same_language;
 use media::hls::transcript::language_tag;
 use media::transcript::{Edge, Format, excerpt};
@@ -21,8 +20,8 @@ use super::timeline::{Choice, Sources};
 use super::{find, parse_language, readable, times_ms, timing};
 use crate::editing::stringout;
 use crate::error::Error;
-use crate::library::original;
 use crate::server::extract::{Id, Query};
+use crate::server::immutable;
 use crate::state::Api;
 use crate::view::stringout::record_clock;
 
@@ -275,14 +274,5 @@ fn attachment(title: &str, language: Option<&str>, format: Format, document: Str
     let stem = title.trim_end_matches(['.', ' ']);
     let stem = if stem.is_empty() { "transcript" } else { stem };
     let filename = format!("{stem}{language}.{}", format.extension());
-    let disposition = HeaderValue::from_str(&original::attachment(&filename))
-        .expect("both names are visible ASCII");
-    let headers = [
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static(format.content_type()),
-        ),
-        (header::CONTENT_DISPOSITION, disposition),
-    ];
-    (headers, document).into_response()
+    immutable::document(format.content_type(), &filename, document)
 }

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use super::format;
 use super::timeline_import::files::plain;
 use crate::client::{Client, unknown};
-use crate::output::{self, Destination};
+use crate::output::{self, Destination, Interrupt};
 use crate::progress::{Bars, StatusLine, print_notice};
 use crate::render::estimate;
 use crate::{Error, Kind, Shared, table};
@@ -265,6 +265,35 @@ impl<'a> Download<'a> {
 
         let (file, _) = Box::pin(self.destination.save(client, &source, &name, None)).await?;
         Ok(file)
+    }
+}
+
+/// Posts `new` to `path`, and downloads the file of the resulting object. If that fails, an object
+/// that the request created is deleted again.
+pub(super) async fn create_and_save<T: Rendered>(
+    shared: &Shared,
+    client: &Client,
+    path: &str,
+    new: &(impl Serialize + Sync),
+    output: &Path,
+    force: bool,
+) -> Result<(T, PathBuf), Error> {
+    let mut interrupt = Interrupt::listen();
+    let download = Download::open(output, force)?;
+    // Not interruptible: the rollback needs the id in the response.
+    let (item, is_new): (T, bool) = client.create(path, new).await?;
+    let created = is_new.then(|| item.path());
+
+    let work = async {
+        let item = follow(shared, client, &Bars::new(shared), item).await?;
+        let saved = download.save(client, &item).await?;
+        Ok((item, saved))
+    };
+    match interrupt.guard(Box::pin(work)).await {
+        Ok(saved) => Ok(saved),
+        Err(error) => Err(client
+            .roll_back(&mut interrupt, created.as_slice(), error)
+            .await),
     }
 }
 

@@ -6,11 +6,11 @@ use api_types::editing::file::FileStatus;
 use api_types::editing::proxy::{NewProxy, Proxies, Proxy, Report};
 use protocol::id::ProxyId;
 
-use super::file::{self, Download, Rendered as _, Target};
+use super::file::{self, Download, Target};
 use super::{format, preset, proxy_batch};
 use crate::client::{Client, unknown};
 use crate::library::filter::Filter;
-use crate::output::{self, Interrupt, interruptible};
+use crate::output::{self, interruptible};
 use crate::progress::{Bars, confirm};
 use crate::{Error, Shared, examples, missing, table};
 
@@ -176,24 +176,11 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         return Ok(());
     };
 
-    let mut interrupt = Interrupt::listen();
-    let download = Download::open(output, args.force)?;
-    // Not interruptible: the rollback needs the id in the response.
-    let (proxy, is_new): (Proxy, bool) = client.create(&path, &new).await?;
-    let created = is_new.then(|| proxy.path());
-    let work = async {
-        let proxy = file::follow(shared, client, &bars, proxy).await?;
-        let saved = download.save(client, &proxy).await?;
-        output::report(Some(&saved), describe(shared, &proxy));
-        file::report_saved(shared, &saved, None);
-        Ok(())
-    };
-    match interrupt.guard(Box::pin(work)).await {
-        Ok(()) => Ok(()),
-        Err(error) => Err(client
-            .roll_back(&mut interrupt, created.as_slice(), error)
-            .await),
-    }
+    let saving = file::create_and_save(shared, client, &path, &new, output, args.force);
+    let (proxy, saved) = Box::pin(saving).await?;
+    output::report(Some(&saved), describe(shared, &proxy));
+    file::report_saved(shared, &saved, None);
+    Ok(())
 }
 
 async fn download(

@@ -9,13 +9,13 @@ use clap::Subcommand;
 use protocol::id::SubclipId;
 use reqwest::Method;
 
-use super::file::{self, Download, Rendered as _, Target, status};
+use super::file::{self, Download, Target, status};
 use super::quality::{self, QualityArgs};
 use super::{export, format, timeline_import};
 use crate::client::Client;
 use crate::library::ls;
 use crate::library::trash_items::report_deleted;
-use crate::output::{self, Interrupt, interruptible};
+use crate::output::{self, interruptible};
 use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, examples, position, table};
 
@@ -141,20 +141,8 @@ async fn create(shared: &Shared, args: CreateArgs) -> Result<(), Error> {
         return Ok(());
     };
 
-    let mut interrupt = Interrupt::listen();
-    let download = Download::open(output, args.force)?;
-    // Not interruptible: the rollback needs the id in the response.
-    let subclip: Subclip = client.post_json(&path, &new).await?;
-    let created = [subclip.path()];
-    let work = async {
-        let subclip = file::follow(shared, &client, &Bars::new(shared), subclip).await?;
-        Ok((download.save(&client, &subclip).await?, subclip))
-    };
-    let (saved, subclip) = match interrupt.guard(Box::pin(work)).await {
-        Ok(done) => done,
-        Err(error) => return Err(client.roll_back(&mut interrupt, &created, error).await),
-    };
-
+    let saving = file::create_and_save(shared, &client, &path, &new, output, args.force);
+    let (subclip, saved) = Box::pin(saving).await?;
     report_created(shared, &client, &subclip, Some(&saved)).await;
     file::report_saved(shared, &saved, None);
     Ok(())

@@ -11,8 +11,8 @@ pub(crate) mod zip_paths;
 use api_types::library::video::MISSING_FILES_HEADER;
 use api_types::problem::Problem;
 use axum::extract::State;
-use axum::http::{HeaderName, HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderName, HeaderValue};
+use axum::response::Response;
 use catalog::Catalog;
 use catalog::access::users::Permission;
 use media::interchange::ale::VideoFormat;
@@ -26,8 +26,8 @@ use self::model::{Exported, MediaFiles};
 use self::zip_paths::ZipPaths;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::library::original;
 use crate::server::extract::{Id, Query};
+use crate::server::immutable;
 use crate::state::Api;
 
 /// Maximum number of videos in one document.
@@ -240,7 +240,7 @@ impl<'a> Request<'a> {
             locate_in_place(api, &mut exported);
         }
         delivered::locate(api, self.fallback, &mut exported).await;
-        let unread = proxies::describe(api, &mut exported).await;
+        let about_proxies = proxies::describe(api, &mut exported).await;
 
         let has_long_reel = exported.iter().any(|one| one.source.reel.is_long());
         let format = match self.format {
@@ -284,7 +284,7 @@ impl<'a> Request<'a> {
         {
             document.warnings.insert(0, warning);
         }
-        document.warnings.extend(unread);
+        document.warnings.extend(about_proxies);
 
         let mut response = attachment(format, title, document, self.bom);
         if without_proxy > 0 {
@@ -354,15 +354,9 @@ fn folder(param: Option<&str>) -> Result<&str, Error> {
 fn attachment(format: Format, title: &str, document: Document, bom: bool) -> Response {
     let Document { text, warnings } = document;
     let filename = format!("{title}.{}", format.ending());
-    let disposition = HeaderValue::from_str(&original::attachment(&filename))
-        .expect("both names are visible ASCII");
-    let kind = HeaderValue::from_static(format.content_type());
-    let headers = [
-        (header::CONTENT_TYPE, kind),
-        (header::CONTENT_DISPOSITION, disposition),
-    ];
     let mark = if bom { "\u{feff}" } else { "" };
-    let mut response = (headers, format!("{mark}{text}")).into_response();
+    let mut response =
+        immutable::document(format.content_type(), &filename, format!("{mark}{text}"));
     if !warnings.is_empty() {
         response
             .headers_mut()

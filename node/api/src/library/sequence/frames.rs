@@ -7,7 +7,7 @@ use api_types::library::sequence::FrameFile;
 use api_types::problem::Problem;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::audit_log::AuditCommand;
@@ -21,7 +21,7 @@ use serde::Deserialize;
 
 use crate::access::audit_log;
 use crate::error::{Error, sentence};
-use crate::library::original::{attachment, check_not_cold};
+use crate::library::original::check_not_cold;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
@@ -136,11 +136,7 @@ pub(crate) async fn send(
     };
     let mut response = immutable::of_bytes(&bytes, headers, &meta);
     if response.status().is_success() {
-        let name = HeaderValue::from_str(&attachment(&filename));
-        let name = name.expect("both names are visible ASCII");
-        response
-            .headers_mut()
-            .insert(header::CONTENT_DISPOSITION, name);
+        immutable::set_filename(&mut response, &filename);
     }
     Ok(response)
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use api_types::problem::Problem;
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::HeaderMap;
 use axum::response::Response;
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
@@ -17,7 +17,6 @@ use protocol::id::VideoId;
 use serde::Deserialize;
 
 use crate::error::Error;
-use crate::library::original;
 use crate::server::extract::{Id, Query};
 use crate::server::immutable::{self, Answer, Meta};
 use crate::state::Api;
@@ -81,19 +80,14 @@ fn respond(api: &Api, layout: Arc<Layout>, name: &str, headers: &HeaderMap) -> R
     let meta = Meta {
         size_bytes: layout.size_bytes(),
         content_type: "video/mp4",
-        // The same URL can refer to a different file later.
-        cache_control: "private, no-cache",
+        cache_control: immutable::REVALIDATE,
         etag: &layout.etag,
     };
     match immutable::answer(headers, &meta) {
         Answer::Ready(response) => response,
         Answer::Body(mut response, range) => {
             *response.body_mut() = Body::from_stream(layout.stream(api.edge.clone(), range));
-            let value = HeaderValue::from_str(&original::attachment(&filename(name)));
-            let value = value.expect("both names are visible ASCII");
-            response
-                .headers_mut()
-                .insert(header::CONTENT_DISPOSITION, value);
+            immutable::set_filename(&mut response, &filename(name));
             response
         }
     }
