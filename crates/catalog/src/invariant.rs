@@ -693,12 +693,12 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "a stored file belongs to a card, a video or a transcript, and has no probe",
             video.id,
         );
-        let has_part = |id: &protocol::id::VideoId| {
+        let has_part = |id: &VideoId| {
             catalog
                 .video(*id)
                 .is_some_and(|part| !part.is_media() && part.span().owners.contains(&video.id))
         };
-        let has_owner = |id: &protocol::id::VideoId| {
+        let has_owner = |id: &VideoId| {
             catalog
                 .original(*id)
                 .is_some_and(|owner| owner.span().parts.contains(&video.id))

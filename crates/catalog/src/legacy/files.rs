@@ -82,7 +82,7 @@ impl Catalog {
     ) {
         for id in self.proxies_to_rerender(video, is_affected) {
             let reference = Reference::Proxy(id);
-            self.render_file(context, reference, self.priority_of(reference));
+            self.render_file(context, reference, self.automatic_priority(reference));
         }
     }
 
@@ -149,7 +149,7 @@ impl Catalog {
 
             if let Some((_, mut choice)) = self.choice_of(reference) {
                 choice.frames.end = frames;
-                let priority = self.priority_of(reference);
+                let priority = self.automatic_priority(reference);
                 self.render_choice(context, reference, (video, &choice), priority);
                 self.defer_file(context, self.files_of(reference).rendering);
             }

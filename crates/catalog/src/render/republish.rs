@@ -71,7 +71,7 @@ impl Catalog {
         }
         self.put_generation(context, generation);
         if is_file {
-            self.file_lost(context, id);
+            self.file_missing(context, id);
             return Ok(Reply::Done);
         }
 

@@ -53,10 +53,10 @@ impl Replacer {
             _ => catalog.videos_with_files().collect(),
         };
 
-        // Replacing an unfinished file doesn't lengthen the queue, and its jobs can't start until then.
+        // The jobs of an unfinished file can't start until it is replaced, so it doesn't wait for room.
         let unfinished = changed.iter().filter(|id| catalog.is_building(**id));
         let mut due: BTreeSet<GenerationId> = unfinished
-            .flat_map(|video| catalog.due_files(*video, true))
+            .flat_map(|video| catalog.due_files(*video))
             .collect();
         self.backlog.extend(changed);
 
@@ -64,7 +64,7 @@ impl Replacer {
         for _ in 0..BACKLOG_STEP {
             let next = (due.len() < room).then(|| self.backlog.pop_last());
             let Some(video) = next.flatten() else { break };
-            due.extend(catalog.due_files(video, false));
+            due.extend(catalog.due_files(video));
         }
 
         self.seen = Some(catalog);
@@ -179,7 +179,8 @@ impl Catalog {
                 let job = self
                     .job_of_file(file)
                     .filter(|job| job.state != State::Done);
-                let priority = job.map_or_else(|| self.priority_of(reference), |it| it.priority);
+                let priority =
+                    job.map_or_else(|| self.automatic_priority(reference), |it| it.priority);
                 self.render_file(context, reference, priority);
                 if is_sequence && changes.contains(&Change::Source) {
                     self.defer_file(context, self.files_of(reference).rendering);
@@ -215,14 +216,11 @@ impl Catalog {
     }
 
     /// The files of `video` that the leader replaces.
-    fn due_files(&self, video: VideoId, is_only_unfinished: bool) -> Vec<GenerationId> {
-        let referred = self.references_of_video(video).filter_map(|reference| {
-            let files = self.files_of(reference);
-            let is_unfinished = files.rendering.is_some() && files.failure.is_none();
-            let is_checked = is_unfinished || !is_only_unfinished;
-            let is_due = is_checked && self.is_replaced_automatically(reference);
-            files.newest().filter(|_| is_due)
-        });
+    fn due_files(&self, video: VideoId) -> Vec<GenerationId> {
+        let referred = self
+            .references_of_video(video)
+            .filter(|reference| self.is_replaced_automatically(*reference))
+            .filter_map(|reference| self.files_of(reference).newest());
 
         let generations = self.index.generations.of_video(video);
         let pulled = generations.filter(|id| {

@@ -192,7 +192,7 @@ impl Catalog {
 
     /// Makes the references of a file that is missing from the origin wait for it, unless a newer file
     /// is being rendered for them.
-    pub(crate) fn file_lost(&mut self, context: &mut Context, file: GenerationId) {
+    pub(crate) fn file_missing(&mut self, context: &mut Context, file: GenerationId) {
         for reference in self.references_to(file).collect::<Vec<_>>() {
             let mut files = self.files_of(reference);
             (files.rendering, files.rendered) = (files.rendering.or(Some(file)), None);

@@ -276,7 +276,7 @@ impl Catalog {
     }
 
     /// The priority of a file that `reference` gets without a request.
-    pub(crate) fn priority_of(&self, reference: Reference) -> Priority {
+    pub(crate) fn automatic_priority(&self, reference: Reference) -> Priority {
         let rule = match reference {
             Reference::Proxy(id) => self.proxy(id).and_then(|proxy| proxy.rule),
             Reference::Subclip(_) => None,
@@ -404,7 +404,7 @@ impl Catalog {
         };
         self.put_proxy(context, proxy);
         let reference = Reference::Proxy(id);
-        self.render_file(context, reference, self.priority_of(reference));
+        self.render_file(context, reference, self.automatic_priority(reference));
         Ok(())
     }
 
