@@ -159,7 +159,7 @@ pub(crate) fn shared_decoder(task: &FileTask, threads: u16) -> Option<VideoDecod
 }
 
 pub(super) fn size(video: &VideoTrack, preset: Option<&Preset>) -> Result<Resolution, Error> {
-    let size = preset.map_or(Ok(video.display.even()), |preset| preset.size(video));
+    let size = preset.map_or_else(|| Ok(video.display.even()), |it| it.size(video));
     size.map_err(|error| Error::Preset(error.to_string()))
 }
 
