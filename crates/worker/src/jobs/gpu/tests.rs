@@ -105,7 +105,7 @@ fn ladder(probe: Probe) -> LadderTask {
 }
 
 fn text(task: &LadderTask, gpu: Option<&Gpu>) -> String {
-    let pipeline = pipeline::of(task, &task.renditions, gpu);
+    let pipeline = pipeline::of(task, &task.renditions, gpu, None);
     pipeline.expect("supported").to_string()
 }
 
@@ -257,7 +257,7 @@ fn scarce_sessions_go_to_the_largest_renditions() {
     // The opening piece encodes the smallest rendition in the same way.
     let mut opening = task.clone();
     opening.renditions.drain(..2);
-    let opening = pipeline::of(&opening, &task.renditions, Some(&gpu)).expect("supported");
+    let opening = pipeline::of(&opening, &task.renditions, Some(&gpu), None).expect("supported");
     assert!(opening.to_string().contains("x264enc name=encoder0"));
     assert_eq!(stages(&Task::Ladder(task), &gpu).sessions, 2);
 }

@@ -46,10 +46,8 @@ pub(crate) fn run(
     };
     let mut rest = task.clone();
     rest.renditions.retain(|rendition| !is_done(rendition));
-    let pipeline = match shared {
-        Some(shared) => pipeline::with_shared_decoder(&rest, &task.renditions, &shared.elements)?,
-        None => pipeline::of(&rest, &task.renditions, gpu)?,
-    };
+    let decoder = shared.map(|shared| &shared.elements);
+    let pipeline = pipeline::of(&rest, &task.renditions, gpu, decoder)?;
     let decoding = open(&rest, &pipeline, input)?;
     if let Some(shared) = shared {
         shared.sender.attach(&decoding.running)?;

@@ -36,7 +36,8 @@ pub(super) fn render(
     let Some(first) = of(task) else {
         return Ok(Opening::default());
     };
-    let decoding = open(&first, &pipeline::of(&first, &task.renditions, gpu)?, input)?;
+    let pipeline = pipeline::of(&first, &task.renditions, gpu, None)?;
+    let decoding = open(&first, &pipeline, input)?;
     let Manifest {
         tracks, captions, ..
     } = encode(&first, decoding, input, output, &mut |_, _| (), &[])?;

@@ -89,7 +89,7 @@ fn shortest_followed_gop(task: &LadderTask) -> Option<u64> {
 }
 
 /// Builds the pipeline for `task`: one sink per rendition, in order, and one for the thumbnails.
-/// It uses `gpu` for every stage that it can.
+/// It uses `gpu` for every stage that it can, unless it has a decoder from [`shared_decoder`].
 ///
 /// If `task` has only some of the renditions of `ladder`, frames are still scaled through the other
 /// sizes, so that they are identical to those of the full ladder.
@@ -100,14 +100,19 @@ pub(crate) fn of(
     task: &LadderTask,
     ladder: &[Rendition],
     gpu: Option<&Gpu>,
+    shared: Option<&Pipeline>,
 ) -> Result<Pipeline, Error> {
     let top = ladder.first().ok_or(Error::NoRenditions)?.resolution;
+    let gpu = gpu.filter(|_| shared.is_none());
     let plan = gpu.map(|gpu| LadderPlan::new(task, ladder, gpu));
     let plan = plan.filter(|plan| plan.stages() != Stages::default());
 
     let on_gpu = plan.as_ref().filter(|plan| plan.decoder.is_some());
     let frames = if let Some(plan) = on_gpu {
         gpu::ladder::decode(&task.probe, top, plan)?
+    } else if let Some(decoder) = shared {
+        let decoder = chain![decoder.clone(), shared_frames::tap()];
+        in_system_memory(decoder, &task.probe, top)
     } else {
         // With the encoders on a GPU, the decoder is the bottleneck and gets all threads.
         let threads = match plan {
@@ -169,18 +174,6 @@ pub(crate) fn shared_decoder(task: &LadderTask, proxy: &FileTask) -> Option<Pipe
 
     let is_shared = is_large_enough && has_same_frames && proxy.probe == task.probe;
     shared.describe().ok().filter(|_| is_shared)
-}
-
-/// Like [`of`] in software, with a `decoder` from [`shared_decoder`].
-pub(crate) fn with_shared_decoder(
-    task: &LadderTask,
-    ladder: &[Rendition],
-    decoder: &Pipeline,
-) -> Result<Pipeline, Error> {
-    let top = ladder.first().ok_or(Error::NoRenditions)?.resolution;
-    let decoder = chain![decoder.clone(), shared_frames::tap()];
-    let frames = in_system_memory(decoder, &task.probe, top);
-    encode(task, ladder, frames, None)
 }
 
 /// Adds the encoders and the thumbnails to the elements that make the top rendition's `frames`.
@@ -248,7 +241,7 @@ mod tests {
     #[test]
     fn a_ladder_decodes_once_and_scales_in_a_cascade() {
         let task = task(probe(), 2);
-        let pipeline = of(&task, &task.renditions, None).unwrap();
+        let pipeline = of(&task, &task.renditions, None, None).unwrap();
 
         let decoding = ["h264parse", "avdec_h264", "reelmeshconform", "videoconvert"];
         let encoding = [["reelmeshstage", "x264enc"]; 3];
@@ -261,7 +254,7 @@ mod tests {
     #[test]
     fn the_settings_that_decide_the_parameter_sets_are_stable() {
         let task = task(probe(), 2);
-        let text = of(&task, &task.renditions, None).unwrap().to_string();
+        let text = of(&task, &task.renditions, None, None).unwrap().to_string();
 
         for (index, rate, structure) in [
             (
@@ -288,7 +281,7 @@ mod tests {
         let ladder = task.renditions.clone();
         task.renditions.drain(..2);
 
-        let pipeline = of(&task, &ladder, None).unwrap();
+        let pipeline = of(&task, &ladder, None, None).unwrap();
 
         let stage = "reelmeshstage";
         assert_eq!(factories(&pipeline)[4..], [stage, stage, stage, "x264enc"]);
@@ -303,7 +296,7 @@ mod tests {
             video.bit_depth = 10;
             let task = task(probe, 2);
 
-            let pipeline = of(&task, &task.renditions, None).unwrap();
+            let pipeline = of(&task, &task.renditions, None, None).unwrap();
 
             assert!(factories(&pipeline).contains(&decoder), "{pipeline}");
         }
@@ -312,7 +305,7 @@ mod tests {
     #[test]
     fn each_encoder_has_one_thread_and_the_decoder_the_rest() {
         let task = task(probe(), 16);
-        let text = of(&task, &task.renditions, None).unwrap().to_string();
+        let text = of(&task, &task.renditions, None, None).unwrap().to_string();
         assert!(text.contains("avdec_h264 max-threads=5"), "{text}");
         assert_eq!(text.matches("threads=1 key-int").count(), 3, "{text}");
     }

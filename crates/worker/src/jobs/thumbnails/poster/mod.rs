@@ -7,8 +7,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
-use gst_video::VideoFormat;
 use gst_video::prelude::*;
+use gst_video::{VideoFormat, VideoFrameRef, VideoInfo};
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Still};
@@ -79,7 +79,7 @@ fn plan(probe: &Probe) -> stage::Plan {
 }
 
 /// Decodes the frames of [`plan`], one at a time, to sink 0.
-pub(crate) fn describe(probe: &Probe) -> Result<Pipeline, Failure> {
+fn describe(probe: &Probe) -> Result<Pipeline, Failure> {
     let stage = plan(probe);
     Ok(chain![
         // One thread gives the first frame soonest; frame threads would fill their queue first.
@@ -138,16 +138,7 @@ fn choose_by_index(
         return Ok(sample);
     }
     // The keyframes of a short video can all be blank, so try the frames after the first.
-    let running = decode::open(input, description, None)?;
-    running.play()?;
-    for _ in 0..SEARCH_FRAMES {
-        let Some(sample) = running.next_sample(0, TIMEOUT)? else {
-            break;
-        };
-        if keep_better(&mut best, sample)? {
-            break;
-        }
-    }
+    search(&decode::open(input, description, None)?, &mut best)?;
     best.map(|(_, sample)| sample).ok_or_else(no_frames)
 }
 
@@ -165,15 +156,18 @@ fn first_of(
     running.next_sample(0, TIMEOUT)
 }
 
-/// The next decoded frame; `None` at the end, or after an error.
-fn pull_sample(sink: &gst_app::AppSink) -> Option<gst::Sample> {
-    let mut timeout = Timeout::after(TIMEOUT);
-    loop {
-        let sample = sink.try_pull_sample(gst::ClockTime::from_mseconds(100));
-        if sample.is_some() || sink.is_eos() || timeout.has_expired() {
-            return sample;
+/// Tries the consecutive frames of `running`.
+fn search(running: &Running, best: &mut Option<(u64, gst::Sample)>) -> Result<(), Failure> {
+    running.play()?;
+    for _ in 0..SEARCH_FRAMES {
+        let Some(sample) = running.next_sample(0, TIMEOUT)? else {
+            break;
+        };
+        if keep_better(best, sample)? {
+            break;
         }
     }
+    Ok(())
 }
 
 fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sample, Failure> {
@@ -217,23 +211,14 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     }
     // The only keyframe of a short video can be blank, so try the frames after it.
     if !found && (!seekable || best.is_some()) {
-        running.play()?;
-        for _ in 0..SEARCH_FRAMES {
-            let Some(sample) = pull_sample(&sink) else {
-                break;
-            };
-            if keep_better(&mut best, sample)? {
-                break;
-            }
-        }
+        // After damage, the best frame so far will do.
+        let _searched = search(&running, &mut best);
     }
-    match (best, first) {
-        (Some((_, sample)), _) | (None, sample) => Ok(sample),
-    }
+    Ok(best.map_or(first, |(_, sample)| sample))
 }
 
-/// Keeps gap events from the `pad` of a sink. A demuxer sends them between the frames of a slide show, and the
-/// sink would preroll on one instead of on a frame.
+/// Keeps gap events from the `pad` of a sink. A demuxer sends them between the frames of a slide
+/// show, and the sink would preroll on one instead of on a frame.
 fn ignore_gaps(pad: &gst::Pad) {
     pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, |_, info| {
         match info.event().map(|event| event.type_()) {
@@ -283,18 +268,17 @@ struct FrameStats {
 
 impl FrameStats {
     fn of_sample(sample: &gst::Sample) -> Result<Self, Failure> {
-        let error = || internal("a decoded frame cannot be read");
-        let info = sample
-            .caps()
-            .and_then(|caps| gst_video::VideoInfo::from_caps(caps).ok())
-            .ok_or_else(error)?;
-        let buffer = sample.buffer().ok_or_else(error)?;
-        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &info)
-            .map_err(|_| error())?;
-        let luma = frame.plane_data(0).map_err(|_| error())?;
-        let stride = usize::try_from(frame.plane_stride()[0]).map_err(|_| error())?;
-        let width = usize::try_from(frame.width()).unwrap_or(0);
-        Ok(Self::of(luma, stride.max(1), width))
+        let read = || {
+            let info = VideoInfo::from_caps(sample.caps()?).ok()?;
+            let frame = VideoFrameRef::from_buffer_ref_readable(sample.buffer()?, &info).ok()?;
+            let stride = frame.plane_stride()[0].unsigned_abs() as usize;
+            Some(Self::of(
+                frame.plane_data(0).ok()?,
+                stride,
+                info.width() as usize,
+            ))
+        };
+        read().ok_or_else(|| internal("a decoded frame cannot be read"))
     }
 
     /// Samples every fourth pixel of every fourth line.
