@@ -98,6 +98,10 @@ impl Value {
         let unsigned = spec.downcast_ref::<glib::ParamSpecUInt>();
         let text = match (self, signed, unsigned) {
             (Self::Caps(caps), ..) => return Some(caps.build().to_value()),
+            // Deserialising would remove quotes, and take `NULL` for no text.
+            (Self::Text(text), ..) if spec.value_type() == glib::Type::STRING => {
+                return Some(text.to_value());
+            }
             (Self::Int(number), Some(range), _) => (*number)
                 .clamp(range.minimum().into(), range.maximum().into())
                 .to_string(),
@@ -204,6 +208,15 @@ mod tests {
         gst::init().unwrap();
         let source = element("fakesrc").set("num-buffers", u64::MAX).make();
         assert_eq!(source.unwrap().property::<i32>("num-buffers"), i32::MAX);
+    }
+
+    #[test]
+    fn text_reaches_a_property_unchanged() {
+        gst::init().unwrap();
+        for text in ["NULL", "\"quoted\"", "a ! b\\"] {
+            let sink = element("filesink").set("location", text).make();
+            assert_eq!(sink.unwrap().property::<String>("location"), text);
+        }
     }
 
     #[test]
