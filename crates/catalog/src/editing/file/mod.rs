@@ -182,7 +182,9 @@ impl Catalog {
 
     /// Retries `file` if it has failed, and keeps its finished pieces. Returns whether it does.
     pub(crate) fn resume_file(&mut self, context: &mut Context, file: GenerationId) -> bool {
-        let failed = self.failure_of_file(file).and(self.job_of_file(file));
+        let failed = self
+            .failure_of_file(file)
+            .and_then(|_| self.job_of_file(file));
         // Earlier format levels give a file without pieces a new generation instead.
         let failed = failed.filter(|job| job.join.is_some() || self.level.stores_specs());
         let failed = failed.map(|job| job.id);

@@ -118,11 +118,9 @@ impl Catalog {
             }
         };
         // The sharing guard covers every other input when it is changed.
-        if changes == [Change::Fields]
-            && self
-                .with_guarded_proxies(rule.unwrap_or(&Rule::default()))
-                .contains(&video.id)
-        {
+        let no_rule = Rule::default();
+        let guarded = || self.with_guarded_proxies(rule.unwrap_or(&no_rule));
+        if changes == [Change::Fields] && guarded().contains(&video.id) {
             return false;
         }
 

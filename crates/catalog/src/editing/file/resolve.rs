@@ -170,7 +170,10 @@ impl Catalog {
         let media = Source {
             files: self.sources(video).map(|file| file.id).collect(),
             originals: originals.filter_map(|file| file.blob).collect(),
-            shown_by: video.sequence().and(video.published.or(video.building)),
+            shown_by: video
+                .published
+                .or(video.building)
+                .filter(|_| video.sequence().is_some()),
             ..Source::default()
         };
         let Some(probe) = video.probe.as_deref() else {
