@@ -344,12 +344,14 @@ fn a_proxy_from_the_decode_of_a_ladder_is_identical() {
 #[test]
 fn a_proxy_that_fails_does_not_affect_its_ladder() {
     let source = Source::new(SOURCES[0]);
-    let mut overlays = Overlays::review();
-    overlays.logo = Some(Logo {
-        image: Some(protocol::id::BlobHash::of(b"")),
-        position: Position::TopLeft,
-        opacity_percent: 100,
-    });
+    let overlays = Overlays {
+        logo: Some(Logo {
+            image: Some(protocol::id::BlobHash::of(b"")),
+            position: Position::TopLeft,
+            opacity_percent: 100,
+        }),
+        ..Overlays::default()
+    };
     // The task lacks this logo.
     let preset = Preset {
         overlays: Some(Box::new(overlays)),
