@@ -8,7 +8,7 @@ mod proxies;
 pub(crate) mod stringout;
 pub(crate) mod zip_paths;
 
-use api_types::library::video::MISSING_FILES_HEADER;
+use api_types::library::download::MISSING_FILES_HEADER;
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue};
