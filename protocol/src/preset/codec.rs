@@ -121,7 +121,7 @@ impl EditCodec {
         }
     }
 
-    /// The number of bits per sample that the encoder keeps. libav encodes ProRes 4444 from 10 bits,
+    /// The number of bits per sample that the encoder keeps. ProRes 4444 is encoded from 10 bits,
     /// although decoders return 12.
     pub const fn bit_depth(self) -> u8 {
         match self {

@@ -194,6 +194,7 @@ pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp
                 panic!("these views have no proxies, pools or eligible attempts: {decision:?}")
             }
             Decision::ExpireUpload { upload } => view.uploads.retain(|open| open.id != *upload),
+            Decision::Split(plan) => view.splits.retain(|other| other != plan),
         }
     }
     view
