@@ -279,12 +279,12 @@ fn subclip_choice(
     match choice {
         Choice::Original => {
             body.original_quality = true;
-            body.format = probe.and_then(|probe| match video.sequence() {
-                Some(_) => view::format::of_original(video),
-                None => {
-                    let method = predict(probe, frames, &Output::Copy(CopyMode::Original));
-                    view::format::of_subclip(catalog, video, None, method)
+            body.format = probe.and_then(|probe| {
+                if video.sequence().is_some() {
+                    return view::format::of_original(video);
                 }
+                let method = predict(probe, frames, &Output::Copy(CopyMode::Original));
+                view::format::of_subclip(catalog, video, None, method)
             });
         }
         Choice::Mode(mode) => {
