@@ -9,7 +9,7 @@ use super::*;
 
 /// Runs `input` through ffmpeg, and returns its output or its errors.
 fn ffmpeg(input: &[u8], input_options: &str, output_options: &str) -> Result<Vec<u8>, String> {
-    let arguments = format!("-v error {input_options} -i - {output_options} -f rawvideo -");
+    let arguments = format!("-v error -xerror {input_options} -i - {output_options} -f rawvideo -");
     let mut child = Command::new("ffmpeg")
         .args(arguments.split_whitespace())
         .stdin(Stdio::piped())
@@ -256,7 +256,7 @@ fn verification_catches_the_damage_that_libavcodec_reports() {
     for at in (PICTURE..frame.len()).step_by(frame.len() / 16) {
         let mut damaged = frame.clone();
         for (byte, x) in damaged[at..].iter_mut().zip(0..24) {
-            *byte = if noise(at, x, 0) < 0.75 { 0 } else { !*byte };
+            *byte = if noise(at, x, 0) < 0.5 { 0 } else { !*byte };
         }
 
         if let Err(error) = reference(&damaged, &format) {
@@ -265,5 +265,5 @@ fn verification_catches_the_damage_that_libavcodec_reports() {
             reported += 1;
         }
     }
-    assert!(reported >= 4, "{reported}");
+    assert!(reported >= 8, "{reported}");
 }
