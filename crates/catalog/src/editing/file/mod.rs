@@ -21,7 +21,7 @@ use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
 use crate::render::file_pieces::SplitFile;
 use crate::render::generation::{Generation, Stage, UnitState};
-use crate::render::job::{Job, Kind, State};
+use crate::render::job::{Job, State};
 
 pub use outdated::{Impact, Replacer};
 pub(crate) use reference::Files;
@@ -114,7 +114,7 @@ impl Catalog {
     pub fn failure_of_file(&self, file: GenerationId) -> Option<Failure> {
         let job = self.job_of_file(file)?;
         let stopped = || {
-            let message = "The job was cancelled. Repeat the pull to continue.";
+            let message = "The render was cancelled. Request it again to continue.";
             Failure::new(FailureClass::Cancelled, FailureCode::Cancelled, message, "")
         };
 
@@ -165,19 +165,13 @@ impl Catalog {
             return known;
         }
 
+        let id = context.generation_id();
         let file = Generation {
             file: spec.map(File::new),
-            ..choice.generation(context.generation_id(), video.id, context.at)
+            ..choice.generation(id, video.id, context.at)
         };
-        let (generation, unit) = (file.id, file.file_unit());
-        let kind = Kind::Unit { generation, unit };
-        let job = Job {
-            priority,
-            ..Job::new(context.job_id(), video.id, kind, context.at)
-        };
-        self.put_job(context, job);
-        self.put_generation(context, file);
-        generation
+        self.queue_generation(context, file, priority);
+        id
     }
 
     /// Retries `file` if it has failed, and keeps its finished pieces. Returns whether it does.

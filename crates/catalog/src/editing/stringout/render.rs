@@ -176,7 +176,9 @@ impl Catalog {
         }
         let published = steps.iter().filter(|step| step.published().is_some());
         let done: u64 = published.map(|step| step.record.len()).sum();
-        let mut jobs = steps.iter().filter_map(|step| self.job_of_step(step));
+        let mut jobs = steps
+            .iter()
+            .filter_map(|step| self.job_of_file(step.generation.as_ref()?.id));
         RenderState::Incomplete {
             // The audio counts as the last twentieth.
             permille: u16::try_from(done * 950 / timeline.frames()).unwrap_or(950),
@@ -410,20 +412,8 @@ impl Catalog {
         Some(hash(&(fingerprint, tracks)))
     }
 
-    fn job_of_step(&self, step: &Step) -> Option<&Job> {
-        let generation = step.generation.as_ref()?;
-        self.job_of_file(generation.id).map(AsRef::as_ref)
-    }
-
     fn failure_of(&self, step: &Step) -> Option<Failure> {
-        let job = self.job_of_step(step)?;
-        if !matches!(job.state, State::Failed | State::Cancelled) {
-            return None;
-        }
-        let message = "The render was stopped. Render the string-out again to continue.";
-        let stopped = || Failure::new(FailureClass::Cancelled, FailureCode::Cancelled, message, "");
-        let failure = job.failure.clone().filter(|_| job.state == State::Failed);
-        Some(failure.unwrap_or_else(stopped))
+        self.failure_of_file(step.generation.as_ref()?.id)
     }
 
     /// The steps to queue now. A failed or cancelled job stops the timeline until it is retried.
@@ -447,23 +437,17 @@ impl Catalog {
             Content::Audio(_) => (step.record, Vec::new()),
         };
         let gops = |count| u32::try_from(format.rate.frames_in_ms(GOP_MS) * count).unwrap_or(1);
-        let (generation, unit) = (context.generation_id(), Unit::Subclip);
-        let kind = Kind::Unit { generation, unit };
-        let job = Job {
-            // Probes, posters and single subclips are in the same class, and go first.
-            priority: Priority::Low,
-            ..Job::new(context.job_id(), step.video, kind, context.at)
-        };
-        self.put_job(context, job);
+        let id = context.generation_id();
         let generation = Generation {
             renditions,
             gop_frames: gops(1),
             segment_frames: gops(SEGMENT_GOPS),
             audio_kbps: AUDIO_KBPS,
             stringout: Some(Box::new(step.recipe)),
-            ..Generation::of_file(generation, step.video, unit, frames, context.at)
+            ..Generation::of_file(id, step.video, Unit::Subclip, frames, context.at)
         };
-        self.put_generation(context, generation);
+        // Probes, posters and single subclips are in the same class, and go first.
+        self.queue_generation(context, generation, Priority::Low);
     }
 }
 

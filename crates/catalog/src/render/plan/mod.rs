@@ -288,7 +288,7 @@ pub(crate) fn units_in_order(generation: &Generation) -> Vec<Unit> {
     if generation.is_of_pieces() {
         return generation.file_units().collect();
     }
-    if generation.is_of_speech() {
+    if generation.is_file() {
         return generation.units.keys().copied().collect();
     }
     let pieces = (0..).zip(&generation.pieces).map(|(n, _)| Unit::Piece(n));
