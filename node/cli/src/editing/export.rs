@@ -31,6 +31,24 @@ pub(super) struct Options {
     /// Export format.
     #[arg(long, value_parser = Format::ALL.map(Format::as_str))]
     format: String,
+    #[command(flatten)]
+    links: LinkOptions,
+    /// Start a CSV on standard output with the byte-order mark that Excel needs. Files always have it.
+    #[arg(long)]
+    bom: bool,
+    /// File to write [default: standard output].
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Replace an existing file.
+    #[arg(long, requires = "output")]
+    force: bool,
+    #[command(flatten)]
+    partial: missing::Args,
+}
+
+/// How an exported timeline refers to its media.
+#[derive(Debug, clap::Args)]
+pub(super) struct LinkOptions {
     /// Media to link to: the originals, or the latest proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
@@ -46,17 +64,20 @@ pub(super) struct Options {
     /// replaced [default: only if a reel needs it].
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     long_reels: Option<bool>,
-    /// Start a CSV on standard output with the byte-order mark that Excel needs. Files always have it.
-    #[arg(long)]
-    bom: bool,
-    /// File to write [default: standard output].
-    #[arg(short, long, value_name = "FILE")]
-    output: Option<PathBuf>,
-    /// Replace an existing file.
-    #[arg(long, requires = "output")]
-    force: bool,
-    #[command(flatten)]
-    partial: missing::Args,
+}
+
+impl LinkOptions {
+    pub(super) fn query<'a>(&self) -> Vec<(&'a str, String)> {
+        let all = [
+            ("media", Some(self.media.clone())),
+            ("media_folder", self.media_folder.clone()),
+            ("ale_video_format", self.ale_video_format.clone()),
+            ("long_reels", self.long_reels.map(|it| it.to_string())),
+        ];
+        all.into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+            .collect()
+    }
 }
 
 /// The formats of `comments export`. The first is the default.
@@ -91,10 +112,12 @@ impl From<CommentArgs> for Args {
             videos: vec![args.video],
             options: Options {
                 format: args.format,
-                media: "originals".to_owned(),
-                media_folder: None,
-                ale_video_format: None,
-                long_reels: None,
+                links: LinkOptions {
+                    media: "originals".to_owned(),
+                    media_folder: None,
+                    ale_video_format: None,
+                    long_reels: None,
+                },
                 bom: args.bom,
                 output: args.output,
                 force: args.force,
@@ -130,18 +153,7 @@ pub(super) async fn save(
     args: &Options,
 ) -> Result<(), Error> {
     query.push(("format", args.format.clone()));
-    query.push(("media", args.media.clone()));
-    query.extend(
-        args.media_folder
-            .clone()
-            .map(|folder| ("media_folder", folder)),
-    );
-    query.extend(
-        args.ale_video_format
-            .clone()
-            .map(|name| ("ale_video_format", name)),
-    );
-    query.extend(args.long_reels.map(|it| ("long_reels", it.to_string())));
+    query.extend(args.links.query());
     let file = args.output.as_deref();
     if args.bom || file.is_some_and(|file| !output::is_stdout(file)) {
         query.push(("bom", "true".to_owned()));

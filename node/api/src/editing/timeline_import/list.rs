@@ -5,12 +5,10 @@ use api_types::problem::Problem;
 use axum::extract::State;
 use axum::response::Response;
 use catalog::access::users::Permission;
-use serde::Deserialize;
 
 use super::sequence;
 use crate::access::permissions::Access;
-use crate::editing::export::model::MediaFiles;
-use crate::editing::export::{self, Fallback, Request};
+use crate::editing::export::{ExportQuery, Fallback, Request};
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
@@ -20,36 +18,6 @@ const TITLE: &str = "Cuts";
 
 const ONLY_CUTS: &str = "The new timeline has only cuts: it doesn't keep transitions, speed changes, the track layout or the record start.";
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ExportQuery {
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv` or `ale`.
-    format: String,
-    /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
-    #[serde(default)]
-    #[param(inline)]
-    media: MediaFiles,
-    /// The media folder on the editing workstation. Files from a camera card keep their card paths
-    /// inside it, and `{card}` is replaced with the card's name. If it is omitted, proxies use
-    /// their path in one of this node's delivery folders, in-place media uses its path on external
-    /// storage, and other files are referred to by name only.
-    #[serde(default)]
-    media_folder: Option<String>,
-    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
-    #[serde(default)]
-    bom: bool,
-    /// The format of the Media Composer project, for an `ale` export: `1080` (the default), `720`,
-    /// `pal`, `ntsc` or `custom`.
-    #[serde(default)]
-    ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8. By default, they
-    /// are kept if a reel needs it.
-    #[serde(default)]
-    #[param(nullable = false)]
-    long_reels: Option<bool>,
-}
-
 /// Export confirmed events as a new timeline
 ///
 /// The timeline contains exactly these events, in this order. To convert a timeline, send the events
@@ -58,6 +26,9 @@ pub(crate) struct ExportQuery {
 /// It has only cuts, and doesn't keep transitions, speed changes, the track layout or the record
 /// start. The `Reelmesh-Remarks` header says so, and lists anything that the format cannot
 /// represent, as percent-encoded text.
+///
+/// Without `media_folder`, proxies use their path in one of this node's delivery folders, in-place
+/// media uses its path on external storage, and other files are referred to by name only.
 #[utoipa::path(post, path = "/api/v1/imports/list", tag = "clips", params(ExportQuery),
     request_body = ImportCuts,
     responses(
@@ -72,14 +43,6 @@ pub(crate) async fn write(
     Query(query): Query<ExportQuery>,
     Json(cuts): Json<ImportCuts>,
 ) -> Result<Response, Error> {
-    let query = export::ExportQuery {
-        format: query.format,
-        media: query.media,
-        media_folder: query.media_folder,
-        bom: query.bom,
-        ale_video_format: query.ale_video_format,
-        long_reels: query.long_reels,
-    };
     let request = Request::parse(&query, Fallback::LocalPath)?.with_warning(ONLY_CUTS);
 
     let videos = sequence::by_video(&cuts.cuts)?;

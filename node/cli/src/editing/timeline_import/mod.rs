@@ -19,7 +19,6 @@ use crate::output::{self, Folder, Interrupt};
 use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, table};
 use media::interchange::Format;
-use media::interchange::ale::VideoFormat;
 
 /// Maximum number of events per request, so that no request takes long.
 const AT_ONCE: usize = 200;
@@ -61,20 +60,8 @@ pub(crate) struct Args {
     /// File to write the new timeline to.
     #[arg(short, long, value_name = "FILE", requires = "format")]
     output: Option<PathBuf>,
-    /// Media that the new timeline links to: the originals, or the latest proxy of each video.
-    #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
-    media: String,
-    /// Media folder on the editing machine. Each card's folder structure is kept under this folder,
-    /// and `{card}` is replaced with the card's name.
-    #[arg(long, value_name = "FOLDER")]
-    media_folder: Option<String>,
-    /// Format of the Media Composer project that imports the ALE [default: 1080].
-    #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
-    ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an EDL. With `=false`, those with more than 8 are
-    /// replaced [default: only if a reel needs it].
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    long_reels: Option<bool>,
+    #[command(flatten)]
+    links: export::LinkOptions,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -293,18 +280,8 @@ async fn write(
     request: &ImportCuts,
     missing: &mut Missing,
 ) -> Result<(), Error> {
-    let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
-    query.extend(
-        args.media_folder
-            .clone()
-            .map(|folder| ("media_folder", folder)),
-    );
-    query.extend(
-        args.ale_video_format
-            .clone()
-            .map(|name| ("ale_video_format", name)),
-    );
-    query.extend(args.long_reels.map(|it| ("long_reels", it.to_string())));
+    let mut query = vec![("format", format.to_owned())];
+    query.extend(args.links.query());
     query.push(("bom", (!output::is_stdout(file)).to_string()));
 
     let (document, headers) = client
