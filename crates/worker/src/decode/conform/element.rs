@@ -1,22 +1,20 @@
 //! The GStreamer element that conforms decoded frames.
 
-use std::sync::OnceLock;
+use std::sync::Arc;
 
-use gst::glib;
 use gst::prelude::*;
-use gst::subclass::prelude::*;
 use gst_video::{VideoInfo, VideoInterlaceMode};
 use parking_lot::Mutex;
+use protocol::failure::Failure;
 use protocol::media::probe::VideoTrack;
 
 use super::Shape;
 use super::fields::Fields;
-use crate::base::pipeline::{self, internal, own_element};
-use crate::base::subclass::describe_element;
+use crate::base::pipeline::{Element, filter_buffers, pad_of, raw_video, retag};
 use crate::source::codec::{can_have_field_images, is_progressive, states_field_order};
 
 /// The element for the frames of `video`.
-pub(crate) fn element(video: &VideoTrack) -> pipeline::Element {
+pub(crate) fn element(video: &VideoTrack) -> Element {
     let is_interlaced = !is_progressive(video);
     let settings = Settings {
         shape: Shape::of(video),
@@ -29,12 +27,8 @@ pub(crate) fn element(video: &VideoTrack) -> pipeline::Element {
         weaves: can_have_field_images(video),
     };
 
-    own_element("reelmeshconform", Conform::static_type).on_build(move |element| {
-        let conform = element.downcast_ref::<Conform>();
-        let conform = conform.ok_or_else(|| internal("the conform element has another type"))?;
-        conform.imp().settings.get_or_init(|| settings);
-        Ok(())
-    })
+    // Unlike `identity`, this accepts caps that the next element doesn't.
+    retag(raw_video()).on_build(move |element| install(element, settings))
 }
 
 /// What the probe found.
@@ -45,19 +39,6 @@ struct Settings {
     fields: Fields,
     /// Whether a frame can be stored as two images.
     weaves: bool,
-}
-
-glib::wrapper! {
-    pub(crate) struct Conform(ObjectSubclass<Element>) @extends gst::Element, gst::Object;
-}
-
-/// Implementation of [`Conform`].
-pub(crate) struct Element {
-    sink: gst::Pad,
-    source: gst::Pad,
-    settings: OnceLock<Settings>,
-    /// `None` before the first caps.
-    work: Mutex<Option<Work>>,
 }
 
 /// What is done to the frames of the current caps.
@@ -72,127 +53,59 @@ struct Work {
     is_on_gpu: bool,
 }
 
-#[glib::object_subclass]
-impl ObjectSubclass for Element {
-    const NAME: &'static str = "ReelmeshConform";
-    type Type = Conform;
-    type ParentType = gst::Element;
+/// Replaces the caps and the frames that enter `element`.
+fn install(element: &gst::Element, settings: Settings) -> Result<(), Failure> {
+    let pad = pad_of(element, "sink")?;
+    let work: Arc<Mutex<Option<Work>>> = Arc::default();
 
-    fn with_class(class: &Self::Class) -> Self {
-        let pad = |name| {
-            let template = class
-                .pad_template(name)
-                .expect("the class has both templates");
-            gst::Pad::builder_from_template(&template)
-        };
-        let sink = pad("sink")
-            .chain_function(|_, parent, buffer| {
-                let failed = || Err(gst::FlowError::Error);
-                Self::catch_panic_pad_function(parent, failed, |this| this.chain(buffer))
-            })
-            .event_function(|_, parent, event| {
-                Self::catch_panic_pad_function(parent, || false, |this| this.event(event))
-            })
-            .query_function(|_, parent, query| {
-                Self::catch_panic_pad_function(parent, || false, |this| this.query(query))
-            });
-        Self {
-            sink: sink.build(),
-            source: pad("src").build(),
-            settings: OnceLock::new(),
-            work: Mutex::default(),
-        }
-    }
-}
-
-impl ObjectImpl for Element {
-    fn constructed(&self) {
-        self.parent_constructed();
-        for pad in [&self.sink, &self.source] {
-            self.obj()
-                .add_pad(pad)
-                .expect("the pads have different names");
-        }
-    }
-}
-
-impl GstObjectImpl for Element {}
-
-impl ElementImpl for Element {
-    describe_element! {
-        name: "Conform",
-        class: "Filter/Converter/Video",
-        description: "Gives frames one field order",
-        sink: gst::Caps::new_any(),
-        src: gst::Caps::new_any(),
-    }
-}
-
-impl Element {
-    fn chain(&self, mut buffer: gst::Buffer) -> Result<gst::FlowSuccess, gst::FlowError> {
-        if let Some(work) = &mut *self.work.lock() {
-            if buffer.flags().contains(gst::BufferFlags::DISCONT) {
-                work.first_field = None;
+    let planned = Arc::clone(&work);
+    pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |pad, info| {
+        if let Some(gst::PadProbeData::Event(event)) = &mut info.data
+            && let gst::EventView::Caps(caps) = event.view()
+        {
+            let (caps, mut work) = (caps.caps_owned(), planned.lock());
+            match settings.plan(&caps, work.take()) {
+                Some((output, next)) => {
+                    (*event, *work) = (gst::event::Caps::new(&output), Some(next))
+                }
+                None => fail(pad, &format!("cannot pad {caps}")),
             }
-            if work.field_image.is_some() && work.first_field.is_none() {
-                work.first_field = Some(buffer);
-                return Ok(gst::FlowSuccess::Ok);
-            }
-            buffer = work.apply(buffer).ok_or(gst::FlowError::Error)?;
         }
-        self.source.push(buffer)
-    }
+        gst::PadProbeReturn::Ok
+    });
 
-    fn event(&self, event: gst::Event) -> bool {
-        let gst::EventView::Caps(caps) = event.view() else {
-            return self.source.push_event(event);
-        };
-        let Some((output, mut work)) = self.plan(caps.caps()) else {
-            let caps = caps.caps();
-            gst::element_imp_error!(self, gst::StreamError::Format, ["cannot pad {caps}"]);
-            return false;
-        };
-        // The parser can repeat its caps between the two fields of a frame.
-        let old = self.work.lock().take();
-        work.first_field = old
-            .filter(|old| old.input == work.input)
-            .and_then(|old| old.first_field);
-        *self.work.lock() = Some(work);
-        self.source.push_event(gst::event::Caps::new(&output))
-    }
+    filter_buffers(&pad, move |pad, buffer| {
+        let is_whole = work.lock().as_mut().and_then(|work| work.apply(buffer));
+        is_whole.unwrap_or_else(|| {
+            fail(pad, "the fields of a frame cannot be read");
+            false
+        })
+    });
+    Ok(())
+}
 
-    fn query(&self, query: &mut gst::QueryRef) -> bool {
-        if !matches!(query.view(), gst::QueryView::Allocation(_)) {
-            return gst::Pad::query_default(&self.sink, Some(&*self.obj()), query);
-        }
-        // Downstream's buffer pools are of use only for frames that pass through.
-        let weaves = self
-            .work
-            .lock()
-            .as_ref()
-            .is_some_and(|it| it.field_image.is_some());
-        !weaves && self.source.peer_query(query)
+fn fail(pad: &gst::Pad, detail: &str) {
+    if let Some(element) = pad.parent_element() {
+        gst::element_error!(element, gst::StreamError::Format, ["{detail}"]);
     }
+}
 
+impl Settings {
     /// The output caps for `caps`, and the work on their frames. Returns `None` if frames in a GPU's
     /// memory need padding. The job then fails, and is repeated in software.
-    fn plan(&self, caps: &gst::CapsRef) -> Option<(gst::Caps, Work)> {
-        let settings = self.settings.get()?;
-        let (shape, fields) = (settings.shape, settings.fields);
+    fn plan(self, caps: &gst::CapsRef, previous: Option<Work>) -> Option<(gst::Caps, Work)> {
+        let (shape, fields) = (self.shape, self.fields);
         let image = VideoInfo::from_caps(caps).ok()?;
-        let is_woven = settings.weaves && image.height() * 2 == shape.size.height;
+        let is_woven = self.weaves && image.height() * 2 == shape.size.height;
 
         let mut output = match image.interlace_mode() {
             VideoInterlaceMode::Alternate => field_as_frame(caps, &image, shape.pixel_aspect)?,
             _ => caps.to_owned(),
         };
         if is_woven {
-            output
-                .make_mut()
-                .set("height", shape.size.height.cast_signed());
-            output
-                .make_mut()
-                .set("pixel-aspect-ratio", fraction(shape.pixel_aspect));
+            let frame = output.make_mut();
+            frame.set("height", shape.size.height.cast_signed());
+            frame.set("pixel-aspect-ratio", fraction(shape.pixel_aspect));
         }
         fields.label(output.make_mut());
 
@@ -200,16 +113,18 @@ impl Element {
         let is_on_gpu = output
             .features(0)
             .is_some_and(|it| !it.contains(gst::CAPS_FEATURE_MEMORY_SYSTEM_MEMORY));
-        let filled = shape.filled_by(Shape::of_frames(&input), settings.has_stream_aspect);
+        let filled = shape.filled_by(Shape::of_frames(&input), self.has_stream_aspect);
         if is_on_gpu && filled != shape.size {
             return None;
         }
 
+        // The parser can repeat its caps between the two fields of a frame.
+        let previous = previous.filter(|previous| previous.input == input);
         let work = Work {
             input,
             fields,
             field_image: is_woven.then_some(image),
-            first_field: None,
+            first_field: previous.and_then(|previous| previous.first_field),
             is_on_gpu,
         };
         Some((output, work))
@@ -241,15 +156,22 @@ fn fraction((num, den): (u32, u32)) -> gst::Fraction {
 }
 
 impl Work {
-    fn apply(&mut self, mut buffer: gst::Buffer) -> Option<gst::Buffer> {
-        if let Some((first, image)) = self.first_field.take().zip(self.field_image.as_ref()) {
-            buffer = self.fields.weave([&first, &buffer], image, &self.input)?;
+    /// Conforms `buffer`. Returns false if it is an image that waits for its second field.
+    fn apply(&mut self, buffer: &mut gst::Buffer) -> Option<bool> {
+        if let Some(image) = &self.field_image {
+            let is_continuous = !buffer.flags().contains(gst::BufferFlags::DISCONT);
+            let Some(first) = self.first_field.take().filter(|_| is_continuous) else {
+                self.first_field = Some(buffer.clone());
+                return Some(false);
+            };
+            *buffer = self.fields.weave([&first, &*buffer], image, &self.input)?;
         }
+
         // Frames stay on a GPU only to be deinterlaced, which keeps one field in either order.
-        if self.fields.is_reversed(&buffer) && !self.is_on_gpu {
-            buffer = self.fields.shift(&buffer, &self.input)?;
+        if self.fields.is_reversed(buffer) && !self.is_on_gpu {
+            *buffer = self.fields.shift(buffer, &self.input)?;
         }
-        self.fields.flag(&mut buffer);
-        Some(buffer)
+        self.fields.flag(buffer);
+        Some(true)
     }
 }

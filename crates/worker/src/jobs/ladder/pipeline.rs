@@ -243,7 +243,7 @@ mod tests {
         let task = task(probe(), 2);
         let pipeline = of(&task, &task.renditions, None, None).unwrap();
 
-        let decoding = ["h264parse", "avdec_h264", "reelmeshconform", "videoconvert"];
+        let decoding = ["h264parse", "avdec_h264", "capssetter", "videoconvert"];
         let encoding = [["reelmeshstage", "x264enc"]; 3];
         assert_eq!(
             factories(&pipeline),

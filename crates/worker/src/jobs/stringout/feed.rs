@@ -7,7 +7,7 @@ use gst_video::{VideoFormat, VideoInfo};
 use protocol::failure::Failure;
 use protocol::media::{FrameRate, Resolution};
 
-use crate::base::pipeline::internal;
+use crate::base::pipeline::{internal, raw_video};
 
 /// Limited-range black.
 const BLACK_LUMA: u8 = 16;
@@ -29,14 +29,13 @@ impl Feed {
         size: Resolution,
         rate: FrameRate,
     ) -> Result<Self, Failure> {
-        let caps = gst_video::VideoCapsBuilder::new()
-            .format(VideoFormat::I420)
-            .width(size.width.cast_signed())
-            .height(size.height.cast_signed())
-            .framerate((rate.num().cast_signed(), rate.den().cast_signed()).into())
-            .pixel_aspect_ratio((1, 1).into())
-            .field("interlace-mode", "progressive")
-            .field("colorimetry", "bt709")
+        let caps = raw_video()
+            .with("format", VideoFormat::I420)
+            .size(size)
+            .with("framerate", rate)
+            .with("pixel-aspect-ratio", (1, 1))
+            .with("interlace-mode", "progressive")
+            .with("colorimetry", "bt709")
             .build();
         source.set_caps(Some(&caps));
         Ok(Self {

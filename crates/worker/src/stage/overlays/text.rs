@@ -146,18 +146,11 @@ impl Font {
         let words: Vec<&str> = text.split_whitespace().collect();
         let (mut rest, mut rasters) = (&words[..], Vec::new());
         while !rest.is_empty() {
-            // Binary search for the number of words that fit. A line has at least one.
-            let (mut fitting, mut most) = (1, rest.len());
-            if rasters.len() + 1 >= lines {
-                fitting = most;
-            }
-            while fitting < most {
-                let count = (fitting + most).div_ceil(2);
-                match self.within(&rest[..count].join(" "), width)? {
-                    Some(_) => fitting = count,
-                    None => most = count - 1,
-                }
-            }
+            let fitting = if rasters.len() + 1 >= lines {
+                rest.len()
+            } else {
+                self.most_within(rest.len(), width, |count| rest[..count].join(" "))?
+            };
             let (line, after) = rest.split_at(fitting);
             rasters.push(self.line(&line.join(" "), width)?);
             rest = after;
@@ -176,17 +169,10 @@ impl Font {
         let letters = printable(text.trim());
         let (mut rest, mut rasters) = (&letters[..], Vec::new());
         while !rest.is_empty() && rasters.len() < lines {
-            // Binary search for the number of letters that fit, starting with all of them. No
-            // visible letter is narrower than a pixel.
-            let (mut fitting, mut most) = (1, rest.len().min(width));
-            let mut count = most;
-            while fitting < most {
-                match self.within(&String::from_iter(&rest[..count]), width)? {
-                    Some(_) => fitting = count,
-                    None => most = count - 1,
-                }
-                count = (fitting + most).div_ceil(2);
-            }
+            // No visible letter is narrower than a pixel.
+            let most = rest.len().min(width);
+            let fitting =
+                self.most_within(most, width, |count| String::from_iter(&rest[..count]))?;
             let space = rest
                 .get(..=fitting)
                 .and_then(|letters| letters.iter().rposition(|letter| *letter == ' '));
@@ -195,6 +181,24 @@ impl Font {
             rest = after.strip_prefix(&[' ']).unwrap_or(after);
         }
         Ok(rasters)
+    }
+
+    /// The largest count from 1 to `most` whose `text` fits `width`. The search starts with `most`.
+    fn most_within(
+        self,
+        mut most: usize,
+        width: usize,
+        text: impl Fn(usize) -> String,
+    ) -> Result<usize, Failure> {
+        let (mut fitting, mut count) = (1, most);
+        while fitting < most {
+            match self.within(&text(count), width)? {
+                Some(_) => fitting = count,
+                None => most = count - 1,
+            }
+            count = (fitting + most).div_ceil(2);
+        }
+        Ok(fitting)
     }
 
     /// Rasterises `text` if it is at most `width` pixels wide.
