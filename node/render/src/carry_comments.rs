@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -31,13 +31,13 @@ use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::time::Backoff;
-use protocol::worker::{self, Output, Request, Task};
+use protocol::worker::{self, Output, Task};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::process::{self, End, Launcher, TimeLimits};
+use super::process::{self, Launcher};
 
 /// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
@@ -244,23 +244,16 @@ impl Service {
         blocking(write)
             .await
             .context("cannot write a video segment")?;
-        let request = Request {
-            input: process::path_text(&file)?,
-            parts: Vec::new(),
-            filename: String::new(),
-            output: String::new(),
-            task: Task::Signatures,
-            gpu: None,
-        };
-        let stop = CancellationToken::new();
-        let clocks = TimeLimits::of(&request.task);
-        let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
+
+        let nowhere = Path::new("");
+        let run = self.launcher.run_task(Task::Signatures, &file, nowhere);
+        let end = run.await;
         drop(blocking(move || std::fs::remove_file(file)).await);
-        match end {
-            End::Done(Output::Signatures(read)) => Ok(parsed(&read)),
-            End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
-            End::Done(_) | End::Stopped => bail!("the worker returned an unexpected result"),
-        }
+
+        let Output::Signatures(read) = end? else {
+            bail!("the worker returned an unexpected result");
+        };
+        Ok(parsed(&read))
     }
 }
 

@@ -69,16 +69,10 @@ impl LocalWorkers {
         name: &str,
         running: watch::Receiver<Running>,
     ) -> Result<Self, crate::Error> {
-        let failed = |source| crate::Error::Folders {
-            data_dir: options.data_dir.clone(),
-            source,
-        };
         let machine = options.allocator.machine();
-        let folder = options.data_dir.join(name);
-        create_empty(&folder).map_err(failed)?;
+        let folder = empty_folder(options, name)?;
         Ok(Self {
-            // Workers run in a different working directory.
-            folder: folder.canonicalize().map_err(failed)?,
+            folder: folder.clone(),
             allocator: options.allocator.clone(),
             memory_mib: Semaphore::new(mib(machine.memory_for_jobs_bytes()) as usize),
             supervisor: Supervisor::new(options, folder)?,
@@ -158,14 +152,10 @@ impl LocalWorkers {
         budget: Budget,
     ) -> Result<Output, Failure> {
         self.supervisor.check_space(budget.disk_bytes)?;
-        let text = |path: &Path| process::path_text(path).map_err(|error| disk_failure(&error));
+        let request = process::request(task, input.path, folder);
         let request = Request {
-            input: text(input.path)?,
-            parts: Vec::new(),
             filename: input.filename.clone(),
-            output: text(folder)?,
-            task,
-            gpu: None,
+            ..request.map_err(|error| disk_failure(&error))?
         };
         let stop = CancellationToken::new();
         let mode = Mode::Alone(input.parts.map(process::Supplier::Parts));
@@ -182,6 +172,16 @@ impl LocalWorkers {
 
 fn mib(bytes: u64) -> u32 {
     u32::try_from(bytes >> 20).unwrap_or(u32::MAX)
+}
+
+/// Empties the folder `name` in the data folder. Its path is absolute, because workers run elsewhere.
+pub(crate) fn empty_folder(options: &crate::Options, name: &str) -> Result<PathBuf, crate::Error> {
+    let folder = options.data_dir.join(name);
+    let created = create_empty(&folder).and_then(|()| folder.canonicalize());
+    created.map_err(|source| crate::Error::Folders {
+        data_dir: options.data_dir.clone(),
+        source,
+    })
 }
 
 pub(crate) fn create_empty(folder: &Path) -> io::Result<()> {

@@ -68,6 +68,22 @@ impl Output {
         }
     }
 
+    /// Calls `access` with the path of `name`.
+    fn at<T>(&self, name: &str, access: impl FnOnce(&Path) -> io::Result<T>) -> Result<T, Failure> {
+        let path = self.folder.join(name);
+        access(&path).map_err(|error| disk_error(&path, &error))
+    }
+
+    /// Replaces the file `name` atomically.
+    fn write_json(&self, name: &str, value: &impl serde::Serialize) -> Result<(), Failure> {
+        let text = serde_json::to_vec(value).map_err(|error| internal(&error.to_string()))?;
+        self.at(name, |path| {
+            let temp = path.with_extension("tmp");
+            fs::write(&temp, text)?;
+            fs::rename(&temp, path)
+        })
+    }
+
     /// Writes `bytes` as `{stem}-{h16}.{extension}`, where `h16` is 16 hex digits of the content
     /// hash. `stem` can contain `/`.
     pub(crate) fn write(
@@ -78,8 +94,10 @@ impl Output {
     ) -> Result<Object, Failure> {
         let blake3 = BlobHash::of(bytes);
         let name = format!("{stem}-{}.{extension}", blake3.short());
-        let path = self.folder.join(&name);
-        write_with_parents(&path, bytes).map_err(|error| disk_error(&path, &error))?;
+        self.at(&name, |path| {
+            path.parent().map(fs::create_dir_all).transpose()?;
+            fs::write(path, bytes)
+        })?;
         Ok(Object {
             name,
             size_bytes: bytes.len() as u64,
@@ -89,17 +107,12 @@ impl Output {
 
     /// Writes a file that the node reads, and the manifest does not list.
     pub(crate) fn write_unlisted(&self, name: &str, bytes: &[u8]) -> Result<(), Failure> {
-        let path = self.folder.join(name);
-        fs::write(&path, bytes).map_err(|error| disk_error(&path, &error))
+        self.at(name, |path| fs::write(path, bytes))
     }
 
     /// Writes the segment list of `track`, so that it can be played before the task is done.
     pub(crate) fn list(&self, track: &Track) -> Result<(), Failure> {
-        let text = serde_json::to_vec(track).map_err(|error| internal(&error.to_string()))?;
-        let path = self
-            .folder
-            .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
-        write_atomically(&path, &text).map_err(|error| disk_error(&path, &error))
+        self.write_json(&list_name(track), track)
     }
 
     /// Creates a subfolder for temporary files, which the manifest does not list.
@@ -133,8 +146,7 @@ impl Output {
 
     /// Reads a written file that fits into memory.
     pub(crate) fn read(&self, object: &Object) -> Result<Vec<u8>, Failure> {
-        let path = self.folder.join(&object.name);
-        fs::read(&path).map_err(|error| disk_error(&path, &error))
+        self.at(&object.name, |path| fs::read(path))
     }
 
     /// Creates a file that is too large for memory; [`Stream::finish`] names it.
@@ -151,25 +163,18 @@ impl Output {
 
     /// Opens a written file for reading.
     pub(crate) fn open(&self, object: &Object) -> Result<File, Failure> {
-        let path = self.folder.join(&object.name);
-        File::open(&path).map_err(|error| disk_error(&path, &error))
+        self.at(&object.name, |path| File::open(path))
     }
 
     /// Writes the manifest.
     pub(crate) fn finish(&self, manifest: &Manifest) -> Result<(), Failure> {
-        let text = serde_json::to_vec(manifest).map_err(|error| internal(&error.to_string()))?;
-        let path = self.folder.join(Manifest::FILE_NAME);
-        write_atomically(&path, &text).map_err(|error| disk_error(&path, &error))?;
-        // Remove the segment lists last, so that players always find either the lists or the
-        // manifest.
-        for track in &manifest.tracks {
-            // Keep the segment lists while the input file is still arriving, because they are still
-            // needed then.
-            let path = self
-                .folder
-                .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
-            if !is_arriving() && path.exists() {
-                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
+        self.write_json(Manifest::FILE_NAME, manifest)?;
+
+        // The segment lists go last, so that players always find either them or the manifest. They are
+        // still needed while the input file is arriving.
+        for name in manifest.tracks.iter().map(list_name) {
+            if !is_arriving() && self.folder.join(&name).exists() {
+                self.at(&name, |path| fs::remove_file(path))?;
             }
         }
         Ok(())
@@ -219,8 +224,7 @@ impl TrackWriter {
             // rewritten.
             let segments = std::mem::take(&mut self.segments).into_iter();
             for object in segments.map(|segment| segment.object).chain([before]) {
-                let path = self.output.folder.join(&object.name);
-                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
+                self.output.at(&object.name, |path| fs::remove_file(path))?;
             }
             self.begun = 0;
         }
@@ -347,17 +351,8 @@ impl Stream {
     }
 }
 
-fn write_with_parents(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent)?;
-    }
-    fs::write(path, bytes)
-}
-
-fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let temp = path.with_extension("tmp");
-    fs::write(&temp, bytes)?;
-    fs::rename(&temp, path)
+fn list_name(track: &Track) -> String {
+    format!("{}{PROGRESS_FILE_SUFFIX}", track.name)
 }
 
 fn disk_error(path: &Path, error: &io::Error) -> Failure {

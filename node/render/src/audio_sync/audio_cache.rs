@@ -18,10 +18,9 @@ use node_storage::origin;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
-use protocol::worker::{Output, PCM_FILE, Request, Task};
-use tokio_util::sync::CancellationToken;
+use protocol::worker::{Output, PCM_FILE, Task};
 
-use crate::process::{self, End, Launcher, TimeLimits};
+use crate::process::{self, Launcher};
 
 /// Bytes of encoded audio per worker run: about ten minutes.
 const PART_BYTES: usize = 10 << 20;
@@ -173,14 +172,6 @@ impl AudioCache {
     /// Runs a worker to decode some segments.
     async fn decode_part(&self, part: Vec<u8>) -> anyhow::Result<Vec<u8>> {
         let (input, output) = (self.folder.join("part.m4s"), self.folder.join("decoded"));
-        let request = Request {
-            input: process::path_text(&input)?,
-            parts: Vec::new(),
-            filename: String::new(),
-            output: process::path_text(&output)?,
-            task: Task::DecodedAudio,
-            gpu: None,
-        };
         let (written, folder) = (input.clone(), output.clone());
         let prepare = move || {
             fs::create_dir_all(folder)?;
@@ -189,21 +180,19 @@ impl AudioCache {
         blocking(prepare)
             .await
             .context("cannot write an audio segment")?;
-        let stop = CancellationToken::new();
-        let clocks = TimeLimits::of(&request.task);
-        let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
+
+        let run = self.launcher.run_task(Task::DecodedAudio, &input, &output);
+        let end = run.await;
         let decoded = blocking(move || {
             drop(fs::remove_file(input));
             read_up_to(&output.join(PCM_FILE), LONGEST_BYTES)
         });
-        match (end, decoded.await) {
-            (End::Done(Output::DecodedAudio), Ok(decoded)) => Ok(decoded),
-            (End::Done(Output::DecodedAudio), Err(error)) => {
-                Err(error).context("cannot read the decoded audio")
-            }
-            (End::Failed(failure), _) => bail!("{} {}", failure.message, failure.detail),
-            (End::Done(_) | End::Stopped, _) => bail!("the worker returned an unexpected result"),
-        }
+        let decoded = decoded.await;
+
+        let Output::DecodedAudio = end? else {
+            bail!("the worker returned an unexpected result");
+        };
+        decoded.context("cannot read the decoded audio")
     }
 }
 

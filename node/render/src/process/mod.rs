@@ -269,6 +269,23 @@ impl Launcher {
             .await
     }
 
+    /// Runs a short `task` that is no job, within its usual time limits.
+    pub(crate) async fn run_task(
+        &self,
+        task: Task,
+        input: &Path,
+        output: &Path,
+    ) -> anyhow::Result<Output> {
+        let (clocks, stop) = (TimeLimits::of(&task), CancellationToken::new());
+        let request = request(task, input, output)?;
+
+        match self.run(&request, clocks, |_| {}, &stop).await {
+            End::Done(output) => Ok(output),
+            End::Failed(failure) => anyhow::bail!("{} {}", failure.message, failure.detail),
+            End::Stopped => anyhow::bail!("the worker was stopped"),
+        }
+    }
+
     /// Like [`Launcher::run`], for a worker that may get media from `supplier` while it runs.
     /// `on_stderr` receives the worker's standard error.
     pub async fn run_with(
@@ -320,12 +337,7 @@ impl Launcher {
                 break error.to_string();
             }
         };
-        End::Failed(Failure::new(
-            FailureClass::Resource,
-            FailureCode::WorkerNotStarted,
-            "The node could not start a worker. See the node's log for details.",
-            error,
-        ))
+        End::Failed(not_started(&error))
     }
 
     /// Starts or resumes a worker, and returns it with the bytes for its standard input.
@@ -741,6 +753,27 @@ impl From<ExitStatus> for Exit {
             signal: status.signal(),
         }
     }
+}
+
+/// A request for `task` without a GPU. Both paths are absolute, or empty if the task has no use for them.
+pub(crate) fn request(task: Task, input: &Path, output: &Path) -> Result<Request, Error> {
+    Ok(Request {
+        input: path_text(input)?,
+        parts: Vec::new(),
+        filename: String::new(),
+        output: path_text(output)?,
+        task,
+        gpu: None,
+    })
+}
+
+pub(crate) fn not_started(error: &impl ToString) -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        FailureCode::WorkerNotStarted,
+        "The node could not start a worker. See the node's log for details.",
+        error.to_string(),
+    )
 }
 
 /// `path` as text for a request.

@@ -37,7 +37,7 @@ use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, End, Mode, Supervisor, Supplier, disk_failure};
+use crate::process::{self, End, Mode, Supervisor, Supplier, disk_failure, not_started};
 use crate::speech_engine;
 use crate::speeds::Speeds;
 use crate::task::AttemptTask;
@@ -299,11 +299,8 @@ impl AttemptContext {
             return Ok(None);
         }
         let parts = FetchedParts::open(&self.originals, &attempt.originals);
-        match stop.run_until_cancelled(parts).await {
-            None => Err(StopReason::Stopped),
-            Some(Ok(parts)) => Ok(parts),
-            Some(Err(error)) => Err(unavailable(attempt.job, &error)),
-        }
+        let parts = unless_stopped(stop, parts).await?;
+        parts.map_err(|error| unavailable(attempt.job, &error))
     }
 
     /// Fetches the newest frame list, if the video is an image sequence.
@@ -316,12 +313,10 @@ impl AttemptContext {
             return Ok(None);
         };
         let reader = sequence::Reader::new(self.originals.clone());
-        let frames = Box::pin(FetchedFrames::open(reader, attempt.video, input.clone()));
-        match stop.run_until_cancelled(frames).await {
-            None => Err(StopReason::Stopped),
-            Some(Ok(frames)) => Ok(Some(frames)),
-            Some(Err(error)) => Err(frames_unavailable(&error.to_string()).into()),
-        }
+        let frames = FetchedFrames::open(reader, attempt.video, input.clone());
+        let frames = unless_stopped(stop, frames).await?;
+        let frames = frames.map_err(|error| frames_unavailable(&error.to_string()))?;
+        Ok(Some(frames))
     }
 
     /// Writes the input of a string-out's audio job into `folder`, and returns its path.
@@ -338,8 +333,7 @@ impl AttemptContext {
         let origin = self.origin.as_ref().map(origin::Handle::current);
         let (origin, inputs) = (origin.as_ref(), &attempt.audio_inputs);
         let written = joined_pcm::write(&self.catalogue, origin, inputs, task.samples(), folder);
-        let written = stop.run_until_cancelled(Box::pin(written)).await;
-        written.ok_or(StopReason::Stopped)??;
+        unless_stopped(stop, written).await??;
         Ok(Some(folder.join(joined_pcm::FILE_NAME)))
     }
 
@@ -350,11 +344,8 @@ impl AttemptContext {
         job: JobId,
         stop: &CancellationToken,
     ) -> Result<(), StopReason> {
-        let fetched = self.originals.ensure(original);
-        match stop.run_until_cancelled(fetched).await {
-            None => Err(StopReason::Stopped),
-            Some(fetched) => fetched.map_err(|error| unavailable(job, &error)),
-        }
+        let fetched = unless_stopped(stop, self.originals.ensure(original)).await?;
+        fetched.map_err(|error| unavailable(job, &error))
     }
 
     /// Renders into `folder`, verifies the result and moves it to the outbox.
@@ -480,8 +471,7 @@ impl AttemptContext {
             }
         }
         if let Task::File(task) = &mut task {
-            let cues = stop.run_until_cancelled(Box::pin(self.subtitles(task)));
-            task.subtitles = cues.await.ok_or(StopReason::Stopped)??;
+            task.subtitles = unless_stopped(stop, self.subtitles(task)).await??;
         }
         let mut fetched = Progress::default();
         if let (Some(pieces), Task::File(task)) = (&attempt.pieces, &task) {
@@ -498,10 +488,7 @@ impl AttemptContext {
                     ..progress
                 });
             };
-            let fetching = Box::pin(self.fetch_pieces(join, &mut report));
-            stop.run_until_cancelled(fetching)
-                .await
-                .ok_or(StopReason::Stopped)??;
+            unless_stopped(stop, self.fetch_pieces(join, &mut report)).await??;
         }
         let order = self.shared_decodes.take_order(attempt.job);
         let order = order.filter(|_| attempt.gpu.is_none());
@@ -627,9 +614,13 @@ pub(super) async fn blocking<T: Send + 'static>(
     }
 }
 
-fn not_started(error: &process::Error) -> Failure {
-    let message = "The node could not start a worker. See the node's log for details.";
-    resource(FailureCode::WorkerNotStarted, message, &error.to_string())
+/// Runs `work`, on the heap because such futures are large.
+fn unless_stopped<T>(
+    stop: &CancellationToken,
+    work: impl Future<Output = T>,
+) -> impl Future<Output = Result<T, StopReason>> {
+    let work = stop.run_until_cancelled(Box::pin(work));
+    async { work.await.ok_or(StopReason::Stopped) }
 }
 
 pub(super) fn resource(code: FailureCode, message: &str, detail: &str) -> Failure {

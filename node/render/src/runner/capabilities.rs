@@ -1,13 +1,14 @@
 //! Detects this node's capabilities: its GStreamer elements, software encoders and GPUs.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use protocol::gpu::{Api, Filters, Gpu};
-use protocol::worker::{Encoder, Output, Request, Task};
+use protocol::worker::{Encoder, Output, Task};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use crate::process::{End, Error, Launcher, TimeLimits};
+use crate::process::{self, End, Error, Launcher, TimeLimits};
 
 /// The capabilities that this node announces.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -62,14 +63,8 @@ impl Hardware {
     }
 
     async fn run_trial(launcher: &Launcher, gpus: bool) -> Result<Self, Error> {
-        let request = Request {
-            input: String::new(),
-            parts: Vec::new(),
-            filename: String::new(),
-            output: String::new(),
-            task: Task::Hardware { gpus },
-            gpu: None,
-        };
+        let nowhere = Path::new("");
+        let request = process::request(Task::Hardware { gpus }, nowhere, nowhere)?;
         let stop = CancellationToken::new();
         let clocks = TimeLimits::of(&request.task);
         let reason = match launcher.run(&request, clocks, |_| {}, &stop).await {

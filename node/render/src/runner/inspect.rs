@@ -15,12 +15,12 @@ use node_storage::sequence::Reader;
 use protocol::failure::Failure;
 use protocol::id::VideoId;
 use protocol::sequence::PIXELS_MAX;
-use protocol::worker::{InspectTask, Request, Task};
+use protocol::worker::{InspectTask, Task};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::fetched_frames::FetchedFrames;
-use crate::local_workers::create_empty;
+use crate::local_workers::empty_folder;
 use crate::process::disk_failure;
 use crate::process::{self, End, Launcher, Supplier, TimeLimits};
 use crate::task::SequenceInput;
@@ -56,14 +56,8 @@ pub struct Inspector {
 
 impl Inspector {
     pub fn new(options: &crate::Options, reader: Reader) -> Result<Self, crate::Error> {
-        let failed = |source| crate::Error::Folders {
-            data_dir: options.data_dir.clone(),
-            source,
-        };
-        let folder = options.data_dir.join("inspect");
-        create_empty(&folder).map_err(failed)?;
         Ok(Self {
-            folder: folder.canonicalize().map_err(failed)?,
+            folder: empty_folder(options, "inspect")?,
             launcher: Arc::new(Launcher::new(options.process.clone())?),
             reader,
             turns: Arc::new(Semaphore::new(AT_ONCE)),
@@ -83,15 +77,9 @@ impl Inspector {
         let frames = frames.map_err(|error| Error::Unavailable(error.to_string()))?;
         let folder = tempfile::tempdir_in(&self.folder).map_err(|error| disk_error(&error))?;
         let list = std::path::absolute(originals.store().path(&frames.list_hash));
-        let text = |path: &Path| process::path_text(path).map_err(|error| disk_error(&error));
-        let request = Request {
-            input: text(&list.map_err(|error| disk_error(&error))?)?,
-            parts: Vec::new(),
-            filename: String::new(),
-            output: text(folder.path())?,
-            task,
-            gpu: None,
-        };
+        let list = list.map_err(|error| disk_error(&error))?;
+        let request = process::request(task, &list, folder.path());
+        let request = request.map_err(|error| disk_error(&error))?;
         let (clocks, stop) = (TimeLimits::of(&request.task), CancellationToken::new());
         let supplier = Some(Supplier::Frames(&frames));
         let run = self
