@@ -6,12 +6,11 @@
 use std::sync::Arc;
 
 use container::mp4::movie::Movie;
-use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Track;
 
-use crate::base::pipeline::{internal, sample_time};
+use crate::base::pipeline::{internal, on_buffer, sample_time};
 use crate::decode::coded_samples;
 use crate::decode::elements::with_parser;
 use crate::decode::fingerprint::Fingerprint;
@@ -44,14 +43,10 @@ impl FrameCheck {
             recorded: Mutex::default(),
         });
         let in_probe = Arc::clone(&frame_check);
-        pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-            if let Some(buffer) = info.buffer()
-                && let Some(at) = buffer.pts()
-            {
-                let at_ns = at.nseconds();
+        on_buffer(pad, move |pad, buffer| {
+            if let Some(at_ns) = buffer.pts().map(gst::ClockTime::nseconds) {
                 in_probe.record_frame(pad, buffer, at_ns, gop(at_ns));
             }
-            gst::PadProbeReturn::Ok
         });
         frame_check
     }
