@@ -1,36 +1,14 @@
 //! Pure: reasons to refuse a file before anything is decoded, and what a user can do about them.
 //!
-//! Every code is stable and has a row in `docs/reference/errors.md`:
-//!
-//! | code | the file |
-//! | --- | --- |
-//! | `empty_file` | is empty |
-//! | `not_media` | is of no known type |
-//! | `playlist` | only points to media elsewhere |
-//! | `still_picture` | is an image in a format that is not supported |
-//! | `no_video_track` | has neither video nor audio |
-//! | `no_sound` | has an audio track without samples |
-//! | `no_pictures` | has a video track without frames |
-//! | `unsupported_container` | has a container format that is not supported |
-//! | `unsupported_codec` | has a video codec that cannot be decoded |
-//! | `unsupported_edit` | has an edit list that changes the speed |
-//! | `encrypted` | is encrypted |
-//! | `truncated` | is cut off at its end |
-//! | `incomplete_recording` | was never finalised by the recorder |
-//! | `damaged` | has a corrupt index |
-//! | `undecodable` | has no frame that can be decoded |
-//! | `picture_too_large` | has frames above the size limit |
-//! | `frame_rate_too_high` | has a frame rate above the limit |
-//! | `frames_lost` | lacks the data of some frames |
-//! | `too_long` | is longer than the limit |
-//! | `too_many_tracks` | has more tracks than the limit |
-//! | `source_unreadable` | could not be read from this node's disk; tried again |
+//! Every code is stable and has a row in `docs/reference/errors.md`.
 
 #![deny(
     clippy::disallowed_methods,
     clippy::disallowed_types,
     clippy::iter_over_hash_type
 )]
+
+use std::fmt::Display;
 
 use container::pcm_file::PcmFile;
 use container::timing::MAX_FRAME_RATE;
@@ -253,6 +231,11 @@ impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
         refusal.with_detail("")
     }
+}
+
+/// The failure for a source that can't be read. Unlike other refusals, it is tried again.
+pub(crate) fn source_unreadable(error: impl Display) -> Failure {
+    Refusal::Unreadable.with_detail(error.to_string())
 }
 
 /// Checks width, height and area. A size of zero is refused as well.

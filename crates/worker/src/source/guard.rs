@@ -12,7 +12,7 @@ use std::time::SystemTime;
 
 use protocol::failure::{Failure, FailureClass};
 
-use crate::source::check::Refusal;
+use crate::source::check::{Refusal, source_unreadable};
 use crate::source::original;
 
 /// Runs `task`. If it rejects its `inputs` and one of them has changed, returns a retryable
@@ -29,8 +29,8 @@ pub(crate) fn run<T>(
         }
         match identities() {
             Ok(now) if before.as_ref() == Some(&now) => failure,
-            Ok(_) => Refusal::Unreadable.with_detail("the file changed while it was being read"),
-            Err(error) => Refusal::Unreadable.with_detail(error.to_string()),
+            Ok(_) => source_unreadable("the file changed while it was being read"),
+            Err(error) => source_unreadable(error),
         }
     })
 }

@@ -5,14 +5,14 @@
 //! earlier, so without the correction its first frame would be early by that difference, and all
 //! audio late.
 
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 
 use container::audio_roles::matroska;
 use gst::prelude::*;
 use protocol::media::probe::AudioTrack;
 
-use super::original::Original;
+use super::original;
 use crate::base::parser_log::OrFallBack as _;
 
 /// The track list is within this many bytes from the start of a file.
@@ -50,9 +50,7 @@ pub(crate) fn audio_delays_ns(
         return Ok(Vec::new());
     }
 
-    let mut head = Vec::new();
-    let file = Original::open(path)?;
-    file.take(HEAD_BYTES).read_to_end(&mut head)?;
+    let head = original::head(path, HEAD_BYTES)?;
 
     // Tracks are matched by position, so a list of another length is ignored.
     let delays = matroska::codec_delays_ns(&head)

@@ -346,6 +346,24 @@ impl Original {
     pub(crate) fn read_exact_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {
         FileExt::read_exact_at(self, bytes, offset)
     }
+
+    /// The `size` bytes at `offset`.
+    pub(crate) fn bytes_at(&self, offset: u64, size: u32) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; size as usize];
+        self.read_exact_at(&mut bytes, offset)?;
+        Ok(bytes)
+    }
+
+    /// Like [`Self::bytes_at`], but stops at the end of the file.
+    pub(crate) fn read_up_to(&self, offset: u64, limit_bytes: u64) -> io::Result<Vec<u8>> {
+        let size = self.size_bytes().saturating_sub(offset).min(limit_bytes);
+        self.bytes_at(offset, u32::try_from(size).map_err(io::Error::other)?)
+    }
+}
+
+/// The start of the original at `path`.
+pub(crate) fn head(path: impl AsRef<Path>, limit_bytes: u64) -> io::Result<Vec<u8>> {
+    Original::open(path)?.read_up_to(0, limit_bytes)
 }
 
 /// Wraps a complete file that the task has written, to be read along with the original.

@@ -336,10 +336,8 @@ impl SampleFeed {
                 coded_frame.size
             )));
         }
-        let mut data = vec![0; coded_frame.size as usize];
-        self.file
-            .read_exact_at(&mut data, coded_frame.offset)
-            .map_err(|error| unreadable(&error))?;
+        let data = self.file.bytes_at(coded_frame.offset, coded_frame.size);
+        let data = data.map_err(|error| unreadable(&error))?;
         if self.codec() == "prores" && !is_lost("prores", &data) {
             return Ok(matroska::with_prores_header(data));
         }

@@ -55,10 +55,8 @@ impl StoredFrames {
 
         let data_start = data_start.unwrap_or(0);
         let head = || {
-            let length = data_start.min(HEAD_BYTES);
-            let mut head = vec![0; usize::try_from(length).unwrap_or(0)];
-            let read = file.read_exact_at(&mut head, 0);
-            read.map(|()| head).map_err(|error| unreadable(&error))
+            file.read_up_to(0, data_start.min(HEAD_BYTES))
+                .map_err(|error| unreadable(&error))
         };
         let setup = match input.probe.container.as_str() {
             "mxf" => CodecSetup::of_mxf(&head()?),
@@ -91,8 +89,7 @@ impl StoredFrames {
         if size > FRAME_MAX_BYTES {
             return Err(io::Error::other(format!("a frame has {size} bytes")));
         }
-        let mut data = vec![0; size as usize];
-        file.read_exact_at(&mut data, sample.offset)?;
+        let data = file.bytes_at(sample.offset, size)?;
 
         match self.packets {
             Some((size, pid)) => ts::payload(&data, size, pid).map_err(io::Error::other),
@@ -105,9 +102,7 @@ impl StoredFrames {
 /// the frame has none.
 pub(crate) fn h264_header(file: &Original, offset: u64) -> io::Result<Vec<u8>> {
     const SEARCHED_BYTES: u64 = 64 << 10;
-    let length = file.size_bytes().saturating_sub(offset).min(SEARCHED_BYTES);
-    let mut head = vec![0; usize::try_from(length).unwrap_or(0)];
-    file.read_exact_at(&mut head, offset)?;
+    let head = file.read_up_to(offset, SEARCHED_BYTES)?;
 
     let frame = match klv::header(&head) {
         Ok((key, _, value)) if key.starts_with(&klv::LABEL) => value,

@@ -219,6 +219,13 @@ fn aac_config(caps: &gst::Caps) -> Option<(u32, u16)> {
     aac_header(&codec_data(caps)?)
 }
 
+fn aac_rate(bits: &mut Bits<'_>) -> Option<u32> {
+    match bits.read(4)? {
+        15 => bits.read(24),
+        number => AAC_RATES.get(number as usize).copied(),
+    }
+}
+
 fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
     const SBR: u32 = 5;
     const PARAMETRIC_STEREO: u32 = 29;
@@ -226,10 +233,7 @@ fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
     const SYNC_EXTENSION: u32 = 0x2b7;
     let mut bits = Bits::new(config);
     let object_type = bits.read(5)?;
-    let mut rate = match bits.read(4)? {
-        15 => bits.read(24)?,
-        number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
-    };
+    let mut rate = aac_rate(&mut bits)?;
     let mut channels = match bits.read(4)? {
         count @ 1..=6 => count,
         7 => 8,
@@ -237,10 +241,7 @@ fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
         _ => return None,
     };
     if object_type == SBR || object_type == PARAMETRIC_STEREO {
-        rate = match bits.read(4)? {
-            15 => bits.read(24)?,
-            number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
-        };
+        rate = aac_rate(&mut bits)?;
         if object_type == PARAMETRIC_STEREO {
             channels = 2;
         }

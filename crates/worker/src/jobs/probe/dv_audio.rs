@@ -51,9 +51,7 @@ impl DvAudio {
                 && end <= file.size_bytes()
                 && file.has(sample.offset..end)
             {
-                let mut frame = vec![0; sample.size as usize];
-                file.read_exact_at(&mut frame, sample.offset)?;
-                audio.add(&frame, 0, 0);
+                audio.add(&file.bytes_at(sample.offset, sample.size)?, 0, 0);
             }
         }
         Ok(audio)

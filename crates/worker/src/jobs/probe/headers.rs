@@ -1,6 +1,6 @@
 //! Reads a file's headers and indexes with our own parsers, before GStreamer opens it.
 
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 
@@ -23,7 +23,7 @@ use super::seeking::{DISAGREEMENT, Located};
 use super::{recording, typefind};
 use crate::base::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
 use crate::source::audio::mp3_patches;
-use crate::source::check::Refusal;
+use crate::source::check::{Refusal, source_unreadable};
 use crate::source::formats::Container;
 use crate::source::original::Original;
 
@@ -49,13 +49,13 @@ pub(super) struct Headers {
 
 impl Headers {
     pub(super) fn read(path: &Path, notices: &mut Notices) -> Result<Self, Failure> {
-        let mut file = Original::open(path).map_err(unreadable)?;
+        let mut file = Original::open(path).map_err(source_unreadable)?;
         let size_bytes = file.size_bytes();
         if size_bytes == 0 {
             return Err(Refusal::Empty.into());
         }
         let mut headers = Self {
-            container: typefind::container(path, &mut file)?,
+            container: typefind::container(path, &file)?,
             index: None,
             mxf: mxf::HeaderMetadata::default(),
             atom: None,
@@ -72,7 +72,7 @@ impl Headers {
         if matches!(headers.container.name, "wav" | "aiff") {
             let pcm = PcmFile::read(&mut file, size_bytes, &mut parser_log::skipped);
             let pcm = pcm.map_err(|error| match error {
-                Error::Io(error) => unreadable(error),
+                Error::Io(error) => source_unreadable(error),
                 error => Refusal::Damaged.with_detail(error.to_string()),
             })?;
             if pcm.undeclared_bytes > 0 {
@@ -95,13 +95,13 @@ impl Headers {
         }
         if headers.container.name == "mxf" {
             let atom = Atom::read(&mut file, size_bytes).or_fall_back_if_readable(VIDEO_FROM_START);
-            headers.atom = atom.map_err(unreadable)?.flatten();
-            headers.mxf = recording::mxf_facts(&mut file);
+            headers.atom = atom.map_err(source_unreadable)?.flatten();
+            headers.mxf = recording::mxf_facts(&file);
         }
         if headers.container.name == "dv"
             && let Some(dv) = Dv::read(&mut file, size_bytes)
                 .or_fall_back_if_readable(VIDEO_FROM_START)
-                .map_err(unreadable)?
+                .map_err(source_unreadable)?
                 .flatten()
         {
             // The checks of the audio need it, and must not depend on which node probes the file.
@@ -119,7 +119,8 @@ impl Headers {
             let is_h264 = scan.streams[0]
                 .codec
                 .is_some_and(|codec| codec.name == "h264");
-            scan.streams[0].starts_bare = is_h264 && starts_bare(path, atom).map_err(unreadable)?;
+            scan.streams[0].starts_bare =
+                is_h264 && starts_bare(path, atom).map_err(source_unreadable)?;
             return Ok(scan.with_audio(self.dv_audio_tracks, Dv::AUDIO_CAPS, duration_ns));
         }
         if self.container.name == "ts" || self.mxf.essence.is_some() {
@@ -128,9 +129,10 @@ impl Headers {
         // The index of an MP4 file contains all timestamps; other files must be read to the end.
         let (depth, patches) = match &self.index {
             Some(index) if index.locates_samples() => (Depth::Headers, index.patches.clone()),
-            _ if self.container.name == "mp3" => {
-                (Depth::Everything, mp3_patches(path).map_err(unreadable)?)
-            }
+            _ if self.container.name == "mp3" => (
+                Depth::Everything,
+                mp3_patches(path).map_err(source_unreadable)?,
+            ),
             _ => (Depth::Everything, Vec::new()),
         };
         let mut scan = scan::scan(path, self.container, depth, patches)?;
@@ -152,7 +154,7 @@ impl Headers {
     fn scan_and_locate(&mut self, path: &Path) -> Result<Scan, Failure> {
         let mut scan = scan::scan(path, self.container, Depth::Start, Vec::new())?;
         if self.container.name == "ts" {
-            self.cut_off_bytes = cut_off_frame(path, &scan).map_err(unreadable)?;
+            self.cut_off_bytes = cut_off_frame(path, &scan).map_err(source_unreadable)?;
         }
         if let Some(bytes) = &self.cut_off_bytes {
             let reason = format!("the last frame, at byte {}, is cut off", bytes.start);
@@ -161,7 +163,7 @@ impl Headers {
             return scan::scan(path, self.container, Depth::Everything, patches);
         }
         let located = Located::read(path, self.container, self.mxf.essence.as_ref(), &scan);
-        let located = located.map_err(unreadable)?;
+        let located = located.map_err(source_unreadable)?;
         let located =
             located.filter(|it| it.index.encode().or_fall_back(VIDEO_FROM_START).is_some());
         if located.is_some() {
@@ -240,11 +242,6 @@ impl Headers {
     }
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
-pub(super) fn unreadable(error: io::Error) -> Failure {
-    Refusal::Unreadable.with_detail(error.to_string())
-}
-
 /// Calls [`annex_b::is_bare_keyframe`] for the first frame of `atom`.
 fn starts_bare(path: &Path, atom: &Atom) -> io::Result<bool> {
     const HEAD_BYTES: u32 = 64 << 10;
@@ -252,8 +249,7 @@ fn starts_bare(path: &Path, atom: &Atom) -> io::Result<bool> {
         return Ok(false);
     };
 
-    let mut head = vec![0; first.size.min(HEAD_BYTES) as usize];
-    Original::open(path)?.read_exact_at(&mut head, first.offset)?;
+    let head = Original::open(path)?.bytes_at(first.offset, first.size.min(HEAD_BYTES))?;
     Ok(annex_b::is_bare_keyframe(&head))
 }
 
@@ -268,10 +264,9 @@ fn is_chained_ogg(file: &Original) -> bool {
         }
         has_data = !begins;
         offset += header.len() as u64;
-        let mut sizes = vec![0; usize::from(header[26])];
-        if file.read_exact_at(&mut sizes, offset).is_err() {
+        let Ok(sizes) = file.bytes_at(offset, header[26].into()) else {
             break;
-        }
+        };
         offset += sizes.iter().map(|size| 1 + u64::from(*size)).sum::<u64>();
     }
     false
@@ -283,11 +278,9 @@ fn cut_off_frame(path: &Path, scan: &Scan) -> io::Result<Option<Range<u64>>> {
     let Some((pid, codec)) = video.and_then(|video| video.number.zip(video.codec)) else {
         return Ok(None);
     };
-    let mut file = Original::open(path)?;
+    let file = Original::open(path)?;
     let start = file.size_bytes().saturating_sub(ts_end::TAIL_BYTES);
-    let mut tail = Vec::new();
-    file.seek(SeekFrom::Start(start))?;
-    file.read_to_end(&mut tail)?;
+    let tail = file.read_up_to(start, ts_end::TAIL_BYTES)?;
     let frame = ts_end::cut_off_frame(&tail, pid, codec.name);
     Ok(frame.map(|frame| start + frame.start as u64..start + frame.end as u64))
 }

@@ -2,27 +2,22 @@
 //!
 //! The video track describes the decoded frames, which are already upright and in sRGB.
 
-use std::io::Read as _;
-
 use protocol::failure::Failure;
 use protocol::media::probe::{Alpha, Found, Keyframes, Probe, VideoTrack};
 use protocol::worker::Request;
 
 use super::notices::Notices;
-use crate::source::check::{Refusal, check_time};
+use crate::source::check::{Refusal, check_time, source_unreadable};
 use crate::source::image::file::{ImageFile, frame_size};
 use crate::source::image::format::{self, Format};
 use crate::source::image::srgb_track;
 use crate::source::image::timeline;
-use crate::source::original::Original;
+use crate::source::original;
 use crate::source::plain_probe;
 
 /// Probes the input of `request`; `None` if it is not an image file.
 pub(super) fn run(request: &Request) -> Result<Option<Probe>, Failure> {
-    let mut head = Vec::new();
-    Original::open(&request.input)
-        .and_then(|file| file.take(Format::HEAD_BYTES).read_to_end(&mut head))
-        .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+    let head = original::head(&request.input, Format::HEAD_BYTES).map_err(source_unreadable)?;
     if let Some(name) = format::unsupported(&head, &request.filename) {
         let name = name.to_owned();
         return Err(Refusal::UnsupportedImage { name }.into());

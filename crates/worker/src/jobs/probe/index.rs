@@ -2,8 +2,6 @@
 //!
 //! Checks that the file is complete, and extracts video, audio and timecode metadata.
 
-use std::io::{Read, Seek, SeekFrom};
-
 use container::Error;
 use container::audio_roles;
 use container::gps;
@@ -24,18 +22,18 @@ use protocol::media::binary::read_array;
 use protocol::media::probe::{Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
-use super::headers::unreadable;
 use super::lead_in::Skipped;
 use super::notices::Notices;
+use super::recording::source_timecode;
 use crate::base::parser_log::{self, IGNORED, OrFallBack as _};
 use crate::base::ticks_to_ns;
 use crate::jobs::probe::web;
-use crate::source::check::{Refusal, check_dimensions, check_tracks};
+use crate::source::check::{Refusal, check_dimensions, check_tracks, source_unreadable};
 use crate::source::frame_index;
 use crate::source::original::Original;
 
 /// Metadata from the index about the rendered video track and its associated tracks.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Index {
     /// `mov` or `mp4`.
     pub(super) container: &'static str,
@@ -100,7 +98,7 @@ impl Index {
         size_bytes: u64,
         notices: &mut Notices,
     ) -> Result<Self, Failure> {
-        let layout = Layout::scan(file, size_bytes).map_err(unreadable)?;
+        let layout = Layout::scan(file, size_bytes).map_err(source_unreadable)?;
         let range = layout.required_moov().map_err(|error| {
             let refusal = match layout.missing_bytes {
                 0 => Refusal::IncompleteRecording,
@@ -109,7 +107,7 @@ impl Index {
             refusal.with_detail(error.to_string())
         })?;
         let moov = Moov::read(file, &range).map_err(|error| match error {
-            Error::Io(error) => unreadable(error),
+            Error::Io(error) => source_unreadable(error),
             error => Refusal::Damaged.with_detail(error.to_string()),
         })?;
         let movie = Movie::parse(&moov.bytes).map_err(refuse)?;
@@ -125,7 +123,8 @@ impl Index {
             if movie.of_kind(Kind::Audio).next().is_none() {
                 return Err(Refusal::NoVideoTrack.into());
             }
-            return Self::of_audio(&movie, &layout, moov.offset, size_bytes, file);
+            let common = Self::common(&movie, &layout, moov.offset, size_bytes)?;
+            return Ok(common.without_video(&movie, &layout, file));
         };
         if matches!(&video.codec, b"encv" | b"drmi") {
             return Err(Refusal::Encrypted.into());
@@ -137,13 +136,8 @@ impl Index {
         if width > 0 && height > 0 {
             check_dimensions(u32::from(width), u32::from(height))?;
         }
-        let is_fragmented = movie.fragmented && layout.fragments > 0;
-        let data_end = movie.data_end();
-        if data_end > size_bytes {
-            let missing_bytes = data_end - size_bytes;
-            return Err(Refusal::Truncated { missing_bytes }
-                .with_detail("samples extend past the end of the file"));
-        }
+        let is_fragmented = is_fragmented(&movie, &layout);
+        let common = Self::common(&movie, &layout, moov.offset, size_bytes)?;
         if layout.missing_bytes > 0 && is_fragmented {
             notices.warn("The recording is truncated, so its last fragment was skipped.");
         }
@@ -154,7 +148,7 @@ impl Index {
         };
         let meta = layout
             .read_meta(file, &mut parser_log::skipped)
-            .map_err(unreadable)?;
+            .map_err(source_unreadable)?;
         let xml = movie.xml(meta.as_deref()).unwrap_or_default();
         let rate = timing.as_ref().map(|(_, timing)| timing.frame_rate);
         let access = if is_fragmented {
@@ -163,13 +157,7 @@ impl Index {
             frame_index(video, movie.timescale).map_err(refuse)?
         };
         Ok(Self {
-            container: container(&layout),
-            audio_only: None,
             skipped,
-            patches: match moov.offset {
-                Some(offset) if !is_fragmented => demux_patch::for_caps(&movie, offset, None),
-                _ => Vec::new(),
-            },
             video: video.id,
             codec: fourcc(video),
             image: ImageMetadata::of_mp4(video),
@@ -187,11 +175,7 @@ impl Index {
                 .filter(|_| video.entries() == 1)
                 .map(|access| access.longest_gop() as u64),
             access: access.filter(|_| video.entries() == 1),
-            audio: movie
-                .of_kind(Kind::Audio)
-                .map(|track| audio(track, &movie))
-                .collect(),
-            reel: reel(&movie, video),
+            reel: reel(&movie, movie.timecode_of(video)),
             recording: {
                 let recording = recording::of(&movie, &xml);
                 Recording {
@@ -203,61 +187,55 @@ impl Index {
                 .timecode_of(video)
                 .and_then(|track| timecode(track, rate, file))
                 .or_else(|| camera_timecode(&movie, &xml, rate?, file)),
+            ..common
         })
     }
-}
 
-impl Index {
-    /// The index of a file without a video track.
-    fn of_audio(
+    /// The fields that don't depend on the video. `offset` is that of the index in the file.
+    fn common(
         movie: &Movie<'_>,
         layout: &Layout,
         offset: Option<u64>,
         size_bytes: u64,
-        file: &mut Original,
     ) -> Result<Self, Failure> {
         let missing_bytes = movie.data_end().saturating_sub(size_bytes);
         if missing_bytes > 0 {
             return Err(Refusal::Truncated { missing_bytes }
                 .with_detail("samples extend past the end of the file"));
         }
-        let is_fragmented = movie.fragmented && layout.fragments > 0;
-        let clock = movie.of_kind(Kind::Timecode).next();
-        let entry = clock.and_then(|track| track.timecode);
-        let rate = entry.and_then(|entry| FrameRate::new(entry.timescale, entry.frame_duration));
+
         let tracks = movie.of_kind(Kind::Audio);
         Ok(Self {
             container: container(layout),
             patches: match offset {
-                Some(offset) if !is_fragmented => demux_patch::for_caps(movie, offset, None),
+                Some(offset) if !is_fragmented(movie, layout) => {
+                    demux_patch::for_caps(movie, offset, None)
+                }
                 _ => Vec::new(),
             },
-            video: 0,
-            codec: String::new(),
-            access: None,
-            image: ImageMetadata::default(),
-            glbl: None,
-            timing: None,
-            longest_gop: None,
-            web: None,
             audio: tracks.map(|track| audio(track, movie)).collect(),
-            timecode: clock.and_then(|track| timecode(track, rate, file)),
-            reel: clock
-                .and_then(Track::reel)
-                .map(|name| (name, "tmcd"))
-                .or_else(|| keyed_reel(movie)),
-            keys: Vec::new(),
-            recording: recording::of(movie, &movie.xml(None).unwrap_or_default()),
-            skipped: Skipped::default(),
-            audio_only: Some(AudioOnly {
-                rate,
-                is_fragmented,
-            }),
+            ..Self::default()
         })
     }
-}
 
-impl Index {
+    /// Completes the index of a file without a video track.
+    fn without_video(self, movie: &Movie<'_>, layout: &Layout, file: &mut Original) -> Self {
+        let clock = movie.of_kind(Kind::Timecode).next();
+        let entry = clock.and_then(|track| track.timecode);
+        let rate = entry.and_then(|entry| FrameRate::new(entry.timescale, entry.frame_duration));
+
+        Self {
+            timecode: clock.and_then(|track| timecode(track, rate, file)),
+            reel: reel(movie, clock),
+            recording: recording::of(movie, &movie.xml(None).unwrap_or_default()),
+            audio_only: Some(AudioOnly {
+                rate,
+                is_fragmented: is_fragmented(movie, layout),
+            }),
+            ..self
+        }
+    }
+
     /// Whether the index locates all samples, so that the rest of the file need not be read.
     pub(super) fn locates_samples(&self) -> bool {
         match &self.audio_only {
@@ -265,6 +243,10 @@ impl Index {
             None => self.timing.is_some(),
         }
     }
+}
+
+const fn is_fragmented(movie: &Movie<'_>, layout: &Layout) -> bool {
+    movie.fragmented && layout.fragments > 0
 }
 
 fn container(layout: &Layout) -> &'static str {
@@ -309,14 +291,11 @@ fn keys(access: &FrameIndex, starts: &[i64], timing: &Timing, timescale: u32) ->
 
 /// Reel name from the timecode track, or else from the metadata of the file, with the field that
 /// contains it.
-fn reel(movie: &Movie<'_>, video: &Track<'_>) -> Option<(String, &'static str)> {
-    let named = movie.timecode_of(video).and_then(Track::reel);
-    named
-        .map(|name| (name, "tmcd"))
-        .or_else(|| keyed_reel(movie))
-}
+fn reel(movie: &Movie<'_>, clock: Option<&Track<'_>>) -> Option<(String, &'static str)> {
+    if let Some(name) = clock.and_then(Track::reel) {
+        return Some((name, "tmcd"));
+    }
 
-fn keyed_reel(movie: &Movie<'_>) -> Option<(String, &'static str)> {
     let mut keys = [
         "com.apple.proapps.reel",
         "com.apple.quicktime.reel",
@@ -360,11 +339,7 @@ fn camera_timecode(
     let timecode = parse(';')
         .filter(|_| is_drop_frame)
         .or_else(|| parse(':').filter(|_| drop_frame == 0 || !is_drop_frame))?;
-    Some(SourceTimecode {
-        text: timecode.to_string(),
-        drop_frame: timecode.counting().is_drop_frame(),
-        source: "rtmd".to_owned(),
-    })
+    Some(source_timecode(timecode, "rtmd"))
 }
 
 /// Number of telemetry samples (one per second) to search for a GPS position. A camera that was
@@ -374,7 +349,7 @@ const TELEMETRY_SAMPLES: usize = 120;
 const TELEMETRY_MAX_BYTES: u32 = 1 << 20;
 
 /// Reads the recording location from a `GoPro` telemetry track.
-fn telemetry_location(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
+fn telemetry_location(movie: &Movie<'_>, file: &Original) -> Option<String> {
     let track = movie
         .of_kind(Kind::Other)
         .find(|track| &track.codec == b"gpmd")?;
@@ -385,10 +360,7 @@ fn telemetry_location(movie: &Movie<'_>, file: &mut Original) -> Option<String> 
         if !file.has(sample.offset..sample.offset.saturating_add(sample.size.into())) {
             return None;
         }
-        let mut bytes = vec![0; usize::try_from(sample.size).ok()?];
-        file.seek(SeekFrom::Start(sample.offset)).ok()?;
-        file.read_exact(&mut bytes).ok()?;
-        gps::of_gopro(&bytes)
+        gps::of_gopro(&file.bytes_at(sample.offset, sample.size).ok()?)
     })
 }
 
@@ -488,11 +460,7 @@ fn timecode(
     let own = FrameRate::new(entry.timescale, entry.frame_duration)?;
     let video = video_rate.unwrap_or(own);
     let timecode = Timecode::counted(frame, per_second(entry, own), entry.drop_frame, video)?;
-    Some(SourceTimecode {
-        text: timecode.to_string(),
-        drop_frame: timecode.counting().is_drop_frame(),
-        source: "tmcd".to_owned(),
-    })
+    Some(source_timecode(timecode, "tmcd"))
 }
 
 /// Frames per timecode second. Cameras can count at a fraction of their frame rate. Other writers

@@ -45,9 +45,8 @@ impl Skipped {
     /// Hides the lead-in of the video track of `movie`, which is the index of `file`.
     pub(super) fn of_movie<'a>(movie: Movie<'a>, file: &Original) -> (Movie<'a>, Self) {
         let read = |sample: &Sample| {
-            let mut head = vec![0; sample.size.min(HEAD_MAX_BYTES) as usize];
-            file.read_exact_at(&mut head, sample.offset).ok()?;
-            Some(head)
+            file.bytes_at(sample.offset, sample.size.min(HEAD_MAX_BYTES))
+                .ok()
         };
         let displayed = |movie: &Movie<'_>| {
             let shown = Presentation::of(movie.video()?, movie.timescale).ok()?;

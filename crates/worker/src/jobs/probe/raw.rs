@@ -13,10 +13,10 @@ use protocol::failure::Failure;
 use protocol::media::probe::Probe;
 use serde_json::{Value, json};
 
-use super::headers::unreadable;
 use super::scan::{self, Depth, Scan, Stream};
 use super::typefind;
 use crate::source::camera_raw;
+use crate::source::check::source_unreadable;
 use crate::source::original::Original;
 use crate::source::read_index;
 
@@ -31,7 +31,7 @@ const LISTED_MAX: usize = 100_000;
 
 /// Builds the report for the file at `path`; `facts` is its probe result.
 pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
-    let mut file = Original::open(path).map_err(unreadable)?;
+    let mut file = Original::open(path).map_err(source_unreadable)?;
     let size_bytes = file.size_bytes();
     let (major, minor, micro, _) = gst::version();
     let gstreamer = format!("GStreamer {major}.{minor}.{micro}");
@@ -47,7 +47,7 @@ pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
             "facts": facts,
         }));
     }
-    let container = typefind::container(path, &mut file)?;
+    let container = typefind::container(path, &file)?;
     // The probe has already logged why any part of the file is unusable.
     let pcm = match container.name {
         "wav" | "aiff" => PcmFile::read(&mut file, size_bytes, &mut drop).ok(),

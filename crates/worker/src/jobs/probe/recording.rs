@@ -1,7 +1,5 @@
 //! Extracts recording metadata: timecode, reel, date and camera.
 
-use std::io::{Read as _, Seek as _};
-
 use container::mxf;
 use container::recording;
 use protocol::media::FrameRate;
@@ -44,24 +42,17 @@ pub(super) fn stream_timecode(
         if key.to_ascii_lowercase().ends_with("timecode")
             && let Ok(timecode) = Timecode::parse(value.trim(), rate)
         {
-            return Some(SourceTimecode {
-                text: timecode.to_string(),
-                drop_frame: timecode.counting().is_drop_frame(),
-                source: "tag".to_owned(),
-            });
+            return Some(source_timecode(timecode, "tag"));
         }
     }
     None
 }
 
-pub(super) fn mxf_facts(file: &mut Original) -> mxf::HeaderMetadata {
-    let mut head = Vec::new();
-    let read = file
-        .rewind()
-        .and_then(|()| file.take(mxf::HEAD_BYTES).read_to_end(&mut head));
+pub(super) fn mxf_facts(file: &Original) -> mxf::HeaderMetadata {
     // Ignore read errors here; the next read of the file reports them.
-    read.ok()
-        .and_then(|_| mxf::facts(&head, &mut parser_log::skipped))
+    file.read_up_to(0, mxf::HEAD_BYTES)
+        .ok()
+        .and_then(|head| mxf::facts(&head, &mut parser_log::skipped))
         .unwrap_or_default()
 }
 
@@ -69,11 +60,16 @@ pub(super) fn mxf_timecode(mxf: &mxf::HeaderMetadata, rate: FrameRate) -> Option
     let start = mxf.timecode?;
     let per_second = start.per_second.into();
     let timecode = Timecode::counted(start.frame, per_second, start.drop_frame, rate)?;
-    Some(SourceTimecode {
+    Some(source_timecode(timecode, "mxf"))
+}
+
+/// A start timecode, with the name of the metadata that has it.
+pub(super) fn source_timecode(timecode: Timecode, source: &str) -> SourceTimecode {
+    SourceTimecode {
         text: timecode.to_string(),
         drop_frame: timecode.counting().is_drop_frame(),
-        source: "mxf".to_owned(),
-    })
+        source: source.to_owned(),
+    }
 }
 
 /// The metadata field that the reel name came from.

@@ -3,7 +3,7 @@
 //! A demuxer has read the start of the file. Our own parsers replace it for the rest, but only if
 //! they agree with it about that start.
 
-use std::io::{self, Read as _};
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 
@@ -152,8 +152,7 @@ fn of_ts(
     video_codec: &str,
     scan: &Scan,
 ) -> Result<Located, Error> {
-    let mut head = Vec::new();
-    file.take(4096).read_to_end(&mut head)?;
+    let head = file.read_up_to(0, 4096)?;
     let packet_bytes = ts::packet_bytes(&head)
         .ok_or_else(|| unsupported("the file doesn't start with packets of 188 or 192 bytes"))?;
     let video_pid = video

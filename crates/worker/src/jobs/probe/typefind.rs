@@ -1,6 +1,5 @@
 //! Detects a file's type with GStreamer's typefind and its magic bytes, which must agree.
 
-use std::io::Read;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,7 +10,7 @@ use protocol::failure::Failure;
 use super::scan::check_readable;
 use crate::base::cpu_wait::Timeout;
 use crate::base::pipeline::{Running, chain, element};
-use crate::source::check::{Magic, Refusal};
+use crate::source::check::{Magic, Refusal, source_unreadable};
 use crate::source::formats::Container;
 use crate::source::original::Original;
 use crate::source::span::source;
@@ -21,12 +20,11 @@ use crate::source::span::source;
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The container of a supported file.
-pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, Failure> {
-    let mut head = Vec::new();
+pub(super) fn container(path: &Path, file: &Original) -> Result<Container, Failure> {
     let is_whole = file.has(0..file.size_bytes());
-    file.take(Magic::HEAD_BYTES)
-        .read_to_end(&mut head)
-        .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+    let head = file
+        .read_up_to(0, Magic::HEAD_BYTES)
+        .map_err(source_unreadable)?;
     let magic = Magic::of(&head);
     if magic == Some(Magic::Playlist) {
         return Err(Refusal::Playlist.into());

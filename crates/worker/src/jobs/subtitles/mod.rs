@@ -5,10 +5,11 @@
 pub(crate) mod caption_tracks;
 pub mod text;
 
-use std::io::{self, Read as _};
+use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
+use anyhow::Context as _;
 use container::mp4::movie::Movie;
 use container::mp4::timed_text;
 use container::mxf;
@@ -23,7 +24,7 @@ use protocol::worker::SubtitlesTask;
 use self::caption_tracks::{CaptionTrack, Extent};
 use self::text::{Cue, TextFormat};
 use crate::base::parser_log;
-use crate::base::pipeline::{Pipeline, Running, caps_of, internal, sample_time};
+use crate::base::pipeline::{Pipeline, Running, caps_of, internal, sample_bytes, sample_time};
 use crate::log;
 use crate::source::demux::{self, track_number};
 use crate::source::original::Original;
@@ -56,7 +57,17 @@ struct TrackCues {
     label: Option<String>,
 }
 
-type SharedCues = Arc<Mutex<TrackCues>>;
+/// What a demuxer has output so far.
+#[derive(Debug, Default)]
+struct Demuxed {
+    tracks: Vec<TrackCues>,
+    /// The number of cues in all tracks, and the size of their text.
+    count: u64,
+    bytes: u64,
+    has_all_tracks: bool,
+}
+
+type Shared = Arc<Mutex<Demuxed>>;
 
 /// Writes the tracks of `task` from `input` into `output`, and reports the number of cues.
 pub(crate) fn run(
@@ -76,11 +87,7 @@ pub(crate) fn run(
     } else if texts.iter().all(|track| track.codec == TIMED_TEXT) {
         read_timed_text(input, origin_ns)?
     } else {
-        let all_cues = read_with_demuxer(task, input, origin_ns, progress)?;
-        let taken = all_cues
-            .iter()
-            .map(|shared_cues| std::mem::take(&mut *shared_cues.lock()));
-        taken.collect()
+        read_with_demuxer(task, input, origin_ns, progress)?
     };
     all_cues.truncate(texts.len());
 
@@ -92,17 +99,11 @@ pub(crate) fn run(
         let track = read_captions(input, &task.probe, channels[0].track, &mut reached);
         let mut track = track.map_err(|error| unreadable(&error))?;
         for source in channels {
-            let cues =
-                track
-                    .take(source.channel)
-                    .into_iter()
-                    .map(|(start_ms, shown_ms, caption)| {
-                        (
-                            start_ms - rounded_ms(origin_ns),
-                            Some(shown_ms),
-                            text::cue_text(TextFormat::Plain, &caption),
-                        )
-                    });
+            let cues = track.take(source.channel).into_iter();
+            let cues = cues.map(|(start_ms, shown_ms, caption)| {
+                let text = text::cue_text(TextFormat::Plain, &caption);
+                (start_ms - rounded_ms(origin_ns), Some(shown_ms), text)
+            });
             all_cues.push(TrackCues {
                 cues: cues.collect(),
                 ..TrackCues::default()
@@ -161,8 +162,7 @@ fn read_captions(
         return CaptionTrack::of_mp4(&file, track, movie.timescale, Extent::Whole, progress);
     }
 
-    let mut head = Vec::new();
-    file.by_ref().take(mxf::HEAD_BYTES).read_to_end(&mut head)?;
+    let head = file.read_up_to(0, mxf::HEAD_BYTES)?;
     let tracks = mxf::facts(&head, &mut parser_log::skipped)
         .unwrap_or_default()
         .data_tracks;
@@ -192,10 +192,9 @@ fn read_timed_text(input: &str, origin_ns: i64) -> Result<Vec<TrackCues>, Failur
                 break;
             };
             room = left;
-            let mut bytes = vec![0; size as usize];
-            if file.read_exact_at(&mut bytes, sample.offset).is_err() {
+            let Ok(bytes) = file.bytes_at(sample.offset, size) else {
                 break;
-            }
+            };
             let text = text::cue_text(TextFormat::Markup, &timed_text::marked_up(&bytes));
             if text.is_empty() || found.cues.len() == CUES_MAX {
                 continue;
@@ -225,22 +224,17 @@ fn read_with_demuxer(
     input: &str,
     origin_ns: i64,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<Vec<SharedCues>, Failure> {
+) -> Result<Vec<TrackCues>, Failure> {
     let description = demux::describe(input.as_ref(), &task.probe.container)?;
     let running = Running::build(&description)?;
     let demux = running.element(Pipeline::DEMUX)?;
-    let all_cues: Vec<SharedCues> = task
-        .probe
-        .subtitles
-        .iter()
-        .map(|_| SharedCues::default())
-        .collect();
-    let (targets, next) = (all_cues.clone(), AtomicUsize::new(0));
-    let tracks = task.probe.subtitles.clone();
-    let all_shown = Arc::new(AtomicBool::new(false));
-    let count = Arc::new(AtomicU64::new(0));
-    let bytes = Arc::new(AtomicU64::new(0));
-    let counted = Arc::clone(&count);
+    let (tracks, next) = (task.probe.subtitles.clone(), AtomicUsize::new(0));
+    let demuxed = Arc::new(Mutex::new(Demuxed {
+        tracks: tracks.iter().map(|_| TrackCues::default()).collect(),
+        ..Demuxed::default()
+    }));
+
+    let shared = Arc::clone(&demuxed);
     demux.connect_pad_added(move |demux, pad| {
         let caps = caps_of(pad);
         let source = track_number(pad)
@@ -257,34 +251,40 @@ fn read_with_demuxer(
             (None, Some(form)) => (form, next.fetch_add(1, Ordering::Relaxed)),
             (None, None) => return,
         };
-        let Some(shared_cues) = targets.get(position) else {
+        if position >= tracks.len() {
             return;
-        };
+        }
+
+        store_tags(pad, Arc::clone(&shared), position);
+        let sink = sink(form, Arc::clone(&shared), position, origin_ns);
         let parent = demux.parent().and_downcast::<gst::Bin>();
-        store_tags(pad, shared_cues);
-        let sink = sink(form, shared_cues, origin_ns, &counted, &bytes);
         if let Some(error) = parent.and_then(|bin| link(&bin, pad, &sink).err()) {
             log(&format!("skipping a subtitle track: {error}"));
         }
     });
-    let shown = Arc::clone(&all_shown);
-    demux.connect_no_more_pads(move |_| shown.store(true, Ordering::Release));
+    let shared = Arc::clone(&demuxed);
+    demux.connect_no_more_pads(move |_| shared.lock().has_all_tracks = true);
+
     let total = task.probe.video.duration_ns / 1_000_000;
     let ended = running.run(|| {
-        progress(count.load(Ordering::Relaxed).min(total), total);
+        let count = demuxed.lock().count;
+        progress(count.min(total), total);
         true
     });
+    drop(running);
+
+    let demuxed = std::mem::take(&mut *demuxed.lock());
     if let Err(failure) = ended {
         // The cues read so far are published, unless the demuxer did not even expose the tracks.
         log(&format!(
             "subtitles were not read to the end: {}",
             failure.detail
         ));
-        if !all_shown.load(Ordering::Acquire) {
+        if !demuxed.has_all_tracks {
             return Err(failure);
         }
     }
-    Ok(all_cues)
+    Ok(demuxed.tracks)
 }
 
 /// Text format of a track; `None` for other kinds of tracks.
@@ -301,13 +301,12 @@ pub(crate) fn text_format(caps: &gst::CapsRef) -> Option<TextFormat> {
 }
 
 /// Stores language and title of a track when the demuxer reports them.
-fn store_tags(pad: &gst::Pad, shared_cues: &SharedCues) {
-    let shared_cues = Arc::clone(shared_cues);
+fn store_tags(pad: &gst::Pad, demuxed: Shared, position: usize) {
     pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |_, info| {
         if let Some(gst::PadProbeData::Event(event)) = &info.data
             && let gst::EventView::Tag(tag) = event.view()
         {
-            let mut found = shared_cues.lock();
+            let found = &mut demuxed.lock().tracks[position];
             let (tags, short) = (tag.tag(), |text: &str| text.chars().take(200).collect());
             if let Some(language) = tags.get::<gst::tags::LanguageCode>() {
                 found.language = Some(short(language.get()));
@@ -320,57 +319,44 @@ fn store_tags(pad: &gst::Pad, shared_cues: &SharedCues) {
     });
 }
 
-/// Sink that stores its input as cues.
-fn sink(
-    form: TextFormat,
-    shared_cues: &SharedCues,
-    origin_ns: i64,
-    count: &Arc<AtomicU64>,
-    bytes: &Arc<AtomicU64>,
-) -> gst_app::AppSink {
-    let (shared_cues, count, bytes) = (
-        Arc::clone(shared_cues),
-        Arc::clone(count),
-        Arc::clone(bytes),
-    );
-    let callbacks = gst_app::AppSinkCallbacks::builder()
-        .new_sample(move |sink| {
-            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let (Some(at), Some(buffer)) = (sample_time(&sample), sample.buffer()) else {
-                return Ok(gst::FlowSuccess::Ok);
-            };
-            let Ok(data) = buffer.map_readable() else {
-                return Ok(gst::FlowSuccess::Ok);
-            };
+/// Sink that stores its input as the cues of the track at `position`.
+fn sink(form: TextFormat, demuxed: Shared, position: usize, origin_ns: i64) -> gst_app::AppSink {
+    let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
+        let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+        if let Some((at, data)) = sample_time(&sample).zip(sample_bytes(&sample).ok()) {
             let text = text::cue_text(form, &String::from_utf8_lossy(&data));
-            let size = text.len() as u64;
-            let mut found = shared_cues.lock();
-            let room = bytes.load(Ordering::Relaxed).saturating_add(size) <= TEXT_MAX_BYTES;
-            if !text.is_empty() && room && found.cues.len() < CUES_MAX {
-                let shown = buffer.duration().map(gst::ClockTime::mseconds);
-                found.cues.push((rounded_ms(at - origin_ns), shown, text));
-                bytes.fetch_add(size, Ordering::Relaxed);
-                count.fetch_add(1, Ordering::Relaxed);
-            }
-            Ok(gst::FlowSuccess::Ok)
-        })
-        .build();
+            let shown_ms = data.buffer().duration().map(gst::ClockTime::mseconds);
+            demuxed
+                .lock()
+                .add(position, rounded_ms(at - origin_ns), shown_ms, text);
+        }
+        Ok(gst::FlowSuccess::Ok)
+    });
+
     let sink = gst_app::AppSink::builder()
         .sync(false)
         .async_(false)
-        .max_buffers(64)
-        .build();
-    sink.set_callbacks(callbacks);
-    sink
+        .max_buffers(64);
+    sink.callbacks(callbacks.build()).build()
 }
 
-fn link(bin: &gst::Bin, pad: &gst::Pad, sink: &gst_app::AppSink) -> Result<(), String> {
-    let text = |error: &dyn std::fmt::Display| error.to_string();
-    bin.add(sink).map_err(|error| text(&error))?;
-    sink.sync_state_with_parent()
-        .map_err(|error| text(&error))?;
-    let target = sink.static_pad("sink").ok_or("the sink has no pad")?;
-    pad.link(&target).map_err(|error| text(&error))?;
+impl Demuxed {
+    fn add(&mut self, position: usize, start_ms: i64, shown_ms: Option<u64>, text: String) {
+        let (cues, bytes) = (
+            &mut self.tracks[position].cues,
+            self.bytes + text.len() as u64,
+        );
+        if !text.is_empty() && bytes <= TEXT_MAX_BYTES && cues.len() < CUES_MAX {
+            cues.push((start_ms, shown_ms, text));
+            (self.count, self.bytes) = (self.count + 1, bytes);
+        }
+    }
+}
+
+fn link(bin: &gst::Bin, pad: &gst::Pad, sink: &gst_app::AppSink) -> anyhow::Result<()> {
+    bin.add(sink)?;
+    sink.sync_state_with_parent()?;
+    pad.link(&sink.static_pad("sink").context("the sink has no pad")?)?;
     Ok(())
 }
 

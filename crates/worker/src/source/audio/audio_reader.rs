@@ -263,10 +263,8 @@ impl Bytes {
         let size = packet.size as usize;
         match self {
             Self::File(file) if packet.offset.saturating_add(size as u64) <= file.size_bytes() => {
-                let mut data = vec![0; size];
-                let read = file.read_exact_at(&mut data, packet.offset);
-                read.map(|()| Some(data))
-                    .map_err(|error| unreadable(&error))
+                let data = file.bytes_at(packet.offset, packet.size);
+                data.map(Some).map_err(|error| unreadable(&error))
             }
             Self::File(_) => Ok(None),
             Self::Memory(bytes) => {

@@ -1,6 +1,6 @@
 //! Decodes an image file to upright, opaque sRGB frames.
 
-use std::io::{self, Cursor, Read as _};
+use std::io::{self, Cursor};
 
 use image::codecs::gif::GifDecoder;
 use image::codecs::jpeg::JpegDecoder;
@@ -22,6 +22,7 @@ use super::structure::{CMYK_WARNING, Structure};
 use super::tiff;
 use crate::source::check::{
     MAX_IMAGE_BYTES, MAX_IMAGE_PIXELS, MAX_PIXELS, MAX_SIDE, Refusal, check_dimensions,
+    source_unreadable,
 };
 use crate::source::original::Original;
 
@@ -50,15 +51,15 @@ type Images<'a> = Box<dyn Iterator<Item = ImageResult<DynamicImage>> + 'a>;
 
 impl ImageFile {
     pub(crate) fn read(path: &str) -> Result<Self, Failure> {
-        let unreadable = |error: io::Error| Refusal::Unreadable.with_detail(error.to_string());
-        let mut file = Original::open(path).map_err(unreadable)?;
+        let file = Original::open(path).map_err(source_unreadable)?;
         if file.size_bytes() > MAX_IMAGE_BYTES {
             let detail = format!("the file has {} bytes", file.size_bytes());
             return Err(Refusal::ImageTooLarge.with_detail(detail));
         }
-        let mut bytes = Vec::with_capacity(usize::try_from(file.size_bytes()).unwrap_or(0));
-        file.read_to_end(&mut bytes).map_err(unreadable)?;
-        Self::new(bytes)
+        Self::new(
+            file.read_up_to(0, MAX_IMAGE_BYTES)
+                .map_err(source_unreadable)?,
+        )
     }
 
     pub(crate) fn new(mut bytes: Vec<u8>) -> Result<Self, Failure> {

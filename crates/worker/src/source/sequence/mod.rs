@@ -30,7 +30,7 @@ pub(crate) use self::playback::{Precision, open_video};
 pub(crate) use self::source::Pipe;
 pub use self::source::{Error, Folder, Source};
 use crate::base::pipeline::internal;
-use crate::source::check::Refusal;
+use crate::source::check::source_unreadable;
 
 /// The codec in the probe result of every sequence.
 pub(crate) const CODEC: &str = "image_sequence";
@@ -65,10 +65,9 @@ impl Drop for Mount {
 /// # Errors
 /// The frame list can't be read.
 pub fn mount(path: &str, source: impl Source, lut: Option<Lut>) -> Result<Mount, Failure> {
-    let unreadable = |detail: String| Refusal::Unreadable.with_detail(detail);
-    let bytes = std::fs::read(path).map_err(|error| unreadable(error.to_string()))?;
+    let bytes = std::fs::read(path).map_err(source_unreadable)?;
     let sequence = Sequence {
-        list: FrameList::from_bytes(&bytes).map_err(|error| unreadable(error.to_string()))?,
+        list: FrameList::from_bytes(&bytes).map_err(source_unreadable)?,
         source: Box::new(source),
         lut,
         state: Mutex::default(),

@@ -7,7 +7,7 @@ mod probe;
 pub(crate) mod source;
 
 use std::collections::BTreeMap;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use protocol::worker::{Request, Task};
 
 pub(crate) use self::probe::complete_probe;
 use crate::base::parser_log;
-use crate::source::check::{Magic, Refusal};
+use crate::source::check::{Magic, source_unreadable};
 use crate::source::original::{DiskFile, Original};
 
 /// The recordings of the running tasks, by the path of their first file.
@@ -92,8 +92,7 @@ impl Recording {
         let files = paths.iter().map(|path| DiskFile::open(path).map(Arc::new));
         let files: Arc<[_]> = files.collect::<io::Result<_>>()?;
         let mut readers = readers(&files);
-        let mut head = Vec::new();
-        (&mut readers[0]).take(HEAD_BYTES).read_to_end(&mut head)?;
+        let head = readers[0].read_up_to(0, HEAD_BYTES)?;
         let concatenation = Recipe::concatenation(readers.iter().map(Original::size_bytes));
         // This is only the start of the header, so most of the metadata is missing.
         let is_atom = mxf::facts(&head, &mut drop).is_some_and(|facts| facts.is_atom);
@@ -125,7 +124,7 @@ fn readers(files: &[Arc<DiskFile>]) -> Vec<Original> {
 
 fn failure(error: Error) -> Failure {
     match error {
-        Error::Io(error) => Refusal::Unreadable.with_detail(error.to_string()),
+        Error::Io(error) => source_unreadable(error),
         Error::Mismatch { reason, detail } => Failure::new(
             FailureClass::Input,
             FailureCode::PartsMismatch,

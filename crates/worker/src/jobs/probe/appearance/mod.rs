@@ -5,7 +5,6 @@ mod field_order;
 mod geometry;
 mod unsupported;
 
-use std::io::Read as _;
 use std::path::Path;
 
 use container::image_metadata::{Feature, FieldCounts, FieldOrder, ImageMetadata, Orientation};
@@ -23,10 +22,10 @@ use super::scan::{Scan, Stream};
 use super::video_format::{decoder_tags, field_fraction, set_colour};
 use crate::base::parser_log::{self, OrFallBack as _};
 use crate::decode::colour::Signals;
-use crate::source::check::Refusal;
+use crate::source::check::{Refusal, source_unreadable};
 use crate::source::codec::VideoCodec;
 use crate::source::formats::Container;
-use crate::source::original::Original;
+use crate::source::original;
 
 /// Number of bytes at the start of a Matroska, MXF or AVI file that are searched for its video track.
 const HEAD_BYTES: u64 = 1 << 20;
@@ -174,11 +173,7 @@ impl Source<'_> {
     }
 
     fn head(self) -> Result<Vec<u8>, Failure> {
-        let mut head = Vec::new();
-        Original::open(self.path)
-            .and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head))
-            .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
-        Ok(head)
+        original::head(self.path, HEAD_BYTES).map_err(source_unreadable)
     }
 
     fn tagged_orientation(self) -> Option<Orientation> {

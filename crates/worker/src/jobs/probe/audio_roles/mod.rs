@@ -16,7 +16,7 @@ use protocol::media::probe::{AudioTrack, Probe};
 use super::scan::{Kind, Scan};
 use crate::base::parser_log::{self, OrFallBack as _};
 use crate::source::Input;
-use crate::source::original::Original;
+use crate::source::original::{Original, head};
 use crate::source::sample_reader::unreadable;
 
 /// Adds the roles to `probe`, which describes the file at `path`. `scan` is `None` if no demuxer
@@ -41,12 +41,10 @@ pub(super) fn add(path: &str, scan: Option<&Scan>, mut probe: Probe) -> Result<P
 
 /// Tracks are matched by position, so a list of another length is ignored.
 fn read_headers(path: &Path, scan: &Scan, probe: &mut Probe) -> io::Result<()> {
-    let head = |limit_bytes: u64| Original::open(path).map(|file| file.take(limit_bytes));
-    let (count, mut bytes) = (probe.audio.len(), Vec::new());
+    let count = probe.audio.len();
     match probe.container.as_str() {
         "mkv" | "webm" if count > 1 => {
-            head(HEAD_BYTES)?.read_to_end(&mut bytes)?;
-            let roles = matroska::roles(&bytes)
+            let roles = matroska::roles(&head(path, HEAD_BYTES)?)
                 .or_fall_back("Ignoring the roles of the audio tracks")
                 .filter(|roles| roles.len() == count);
             for (track, role) in probe.audio.iter_mut().zip(roles.unwrap_or_default()) {
@@ -54,8 +52,7 @@ fn read_headers(path: &Path, scan: &Scan, probe: &mut Probe) -> io::Result<()> {
             }
         }
         "mxf" => {
-            head(HEAD_BYTES)?.read_to_end(&mut bytes)?;
-            let labels = mxf::labels(&bytes, &mut parser_log::skipped)
+            let labels = mxf::labels(&head(path, HEAD_BYTES)?, &mut parser_log::skipped)
                 .filter(|labels| labels.len() == count);
             for (track, labels) in probe.audio.iter_mut().zip(labels.unwrap_or_default()) {
                 label(track, &labels);
@@ -69,7 +66,7 @@ fn read_headers(path: &Path, scan: &Scan, probe: &mut Probe) -> io::Result<()> {
                 HEAD_BYTES
             };
             let listed = Listing::read(
-                head(limit_bytes)?,
+                Original::open(path)?.take(limit_bytes),
                 scan.is_rewritten,
                 &mut parser_log::skipped,
             )?

@@ -20,7 +20,7 @@ use crate::jobs::probe::scan::{Kind, Scan, Stream};
 use crate::jobs::subtitles::caption_tracks::{CaptionTrack, Extent};
 use crate::jobs::subtitles::text::TextFormat;
 use crate::jobs::subtitles::{CAPTIONS, TIMED_TEXT, WEBM_TEXT, text_format};
-use crate::source::original::Original;
+use crate::source::original::{Original, head};
 use crate::source::read_index;
 
 /// How much of a file is searched for packets of each track.
@@ -255,14 +255,6 @@ fn tagged_track(stream: &Stream, codec: &str) -> SubtitleTrack {
 /// The preview of an upload must not wait for captions. The complete file is probed again.
 fn is_complete(file: &Original) -> bool {
     file.has(0..file.size_bytes())
-}
-
-fn head(path: &Path, limit_bytes: u64) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    Original::open(path)?
-        .take(limit_bytes)
-        .read_to_end(&mut head)?;
-    Ok(head)
 }
 
 /// The part of the file that is searched for packets. A rewrite depends on all of it.

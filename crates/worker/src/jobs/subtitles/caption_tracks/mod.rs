@@ -180,7 +180,5 @@ impl CaptionTrack {
 
 fn read(file: &Original, offset: u64, size_bytes: u64) -> io::Result<Vec<u8>> {
     let size = u32::try_from(size_bytes).unwrap_or(u32::MAX);
-    let mut bytes = vec![0; size.min(SAMPLE_MAX_BYTES) as usize];
-    file.read_exact_at(&mut bytes, offset)?;
-    Ok(bytes)
+    file.bytes_at(offset, size.min(SAMPLE_MAX_BYTES))
 }
