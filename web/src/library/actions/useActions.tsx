@@ -150,7 +150,10 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const downloadFolder = () =>
     downloadOriginals(async () => {
       let listed: DownloadList = { files: [], empty_folders: [], missing: [] };
-      const list = async () => (listed = await listOriginals(originals.map(({ id }) => id))).files;
+      const list = async () => {
+        listed = await listOriginals(originals.map(({ id }) => id));
+        return listed.files;
+      };
       // The list has each frame of an image sequence, and the label counts originals.
       const show = (done: number) =>
         setDownloaded(Math.floor((done * originalFiles.length) / listed.files.length));
