@@ -426,7 +426,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 269;
+const COMMANDS: usize = 272;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

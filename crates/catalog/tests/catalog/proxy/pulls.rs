@@ -91,6 +91,11 @@ fn pulls_of_one_range_share_a_file_unless_their_presets_differ() {
 fn a_file_without_metadata_or_with_an_old_reel_is_not_found_again() {
     let mut studio = Studio::at_level(FormatLevel::new(6));
     studio.request(None).unwrap();
+    let catalog = &studio.world.catalog;
+    let job = catalog.job_of_file(studio.copy().unwrap().id).unwrap();
+    for command in testkit::world::rendered(catalog, job, at_ms(15_000)) {
+        studio.apply(command).unwrap();
+    }
     let fingerprint = |studio: &Studio| {
         let catalog = &studio.world.catalog;
         catalog.pull_fingerprint(catalog.video(video_id(1)).unwrap(), None)

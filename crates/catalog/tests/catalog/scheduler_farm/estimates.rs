@@ -114,7 +114,11 @@ impl Farm {
         }
 
         let reports = fresh_reports(&self.world.catalog, self.now);
-        let view = View::of(&self.world.catalog, &reports, self.now);
+        let mut view = View::of(&self.world.catalog, &reports, self.now);
+        if !view.splits.is_empty() {
+            self.world.lead_files(self.now);
+            view = View::of(&self.world.catalog, &reports, self.now);
+        }
         for decision in plan(&view, self.now) {
             let Command::AssignJob(assign) = decision.into() else {
                 continue;

@@ -60,6 +60,7 @@ impl Source {
             | Command::LoseUnit(_)
             | Command::PublishGeneration { .. }
             | Command::ForgetGeneration { .. }
+            | Command::File(_)
             | Command::Offline(_)
             | Command::ClipMetadata(_)
             | Command::Sidecar(_)
