@@ -88,10 +88,20 @@ impl BaseTransformImpl for Filter {
             (gst::PadDirection::Sink, None) => gst::Caps::new_empty_simple("video/x-raw"),
             _ => layout::input_caps(),
         };
-        Some(match filter {
-            Some(filter) => filter.intersect_with_mode(&other, gst::CapsIntersectMode::First),
-            None => other,
-        })
+        Some(filtered(other, filter.map(|filter| &**filter)))
+    }
+
+    /// Offers only the input formats. The parent would put the output's caps first, and
+    /// `videoconvert` would then adopt their colorimetry or interlacing.
+    fn query(&self, direction: gst::PadDirection, query: &mut gst::QueryRef) -> bool {
+        if direction == gst::PadDirection::Sink
+            && let gst::QueryViewMut::Caps(query) = query.view_mut()
+        {
+            let caps = filtered(layout::input_caps(), query.filter());
+            query.set_result(&caps);
+            return true;
+        }
+        BaseTransformImplExt::parent_query(self, direction, query)
     }
 
     /// Replaces the parent's method, which only warns if it can't map a frame.
@@ -164,5 +174,12 @@ impl Filter {
         } else {
             gst::element_imp_error!(self, gst::CoreError::Failed, ["{detail}"]);
         }
+    }
+}
+
+fn filtered(caps: gst::Caps, filter: Option<&gst::CapsRef>) -> gst::Caps {
+    match filter {
+        Some(filter) => filter.intersect_with_mode(&caps, gst::CapsIntersectMode::First),
+        None => caps,
     }
 }

@@ -44,6 +44,7 @@ fn run(source: Pipeline, input: Option<gst::Buffer>, plan: &Plan) -> Result<gst:
     }
 
     let sample = running.next_sample(0, Duration::from_mins(1))?;
+    running.drain_bus()?;
     Ok(sample.unwrap().buffer_owned().unwrap())
 }
 
@@ -88,7 +89,8 @@ fn a_frame_that_needs_no_change_is_not_copied() {
 
     let output = process("I420", input.clone(), Request::new(SIZE, VideoFormat::I420));
 
-    assert_eq!(output.unwrap().as_ptr(), input.as_ptr());
+    let address = |buffer: &gst::Buffer| buffer.map_readable().unwrap().as_ptr();
+    assert_eq!(address(&output.unwrap()), address(&input));
 }
 
 #[test]
