@@ -46,6 +46,8 @@ fn to_half(decoder: Pipeline) -> Pipeline {
     };
     chain![
         decoder,
+        // Jobs follow the probe's field order, whatever a frame's header says.
+        pipeline::retag(raw_video().with("interlace-mode", "progressive")),
         pipeline::element("videoconvert").set("dither", "none"),
         pipeline::element("videoscale").set("method", "catrom"),
         raw_video().with("format", VideoFormat::I420).size(size),
