@@ -37,7 +37,7 @@ const SUBCLIPS = {
 const SETTINGS = `[limits]
 disk_reserve = "16MiB"
 [render]
-ladder = [{ height = 36, video_kbps = 50 }]
+ladder = [{ height = 64, video_kbps = 50 }]
 hardware = "never"`;
 
 const usage = "same-files.mjs PROGRAM OLDER [--sources NAME,NAME]";
@@ -134,7 +134,7 @@ async function compare(source, original, files, first) {
 
 await makeSources(media);
 const nodes = await Promise.all([startNode(older, "before"), startNode(program, "after")]);
-const { items: presets } = await api(nodes[0], "presets");
+const { items: presets } = await api(nodes[1], "presets");
 assert.ok(presets.length >= 12, "the built-in presets are listed");
 
 const failures = [];
