@@ -9,7 +9,7 @@ use protocol::failure::Failure;
 use protocol::media::probe::VideoTrack;
 
 use super::Shape;
-use super::fields::Fields;
+use super::fields::{self, Fields};
 use crate::base::pipeline::{Element, filter_buffers, pad_of, raw_video, retag};
 use crate::source::codec::{can_have_field_images, is_progressive, states_field_order};
 
@@ -48,6 +48,8 @@ struct Work {
     fields: Fields,
     /// The format of the images, if each is one field of a frame.
     field_image: Option<VideoInfo>,
+    /// The format of the buffers, if each is a single field.
+    single_field: Option<VideoInfo>,
     /// The image that waits for the second field of its frame.
     first_field: Option<gst::Buffer>,
     is_on_gpu: bool,
@@ -66,7 +68,7 @@ fn install(element: &gst::Element, settings: Settings) -> Result<(), Failure> {
             let (caps, mut work) = (caps.caps_owned(), planned.lock());
             match settings.plan(&caps, work.take()) {
                 Some((output, next)) => {
-                    (*event, *work) = (gst::event::Caps::new(&output), Some(next))
+                    (*event, *work) = (gst::event::Caps::new(&output), Some(next));
                 }
                 None => fail(pad, &format!("cannot pad {caps}")),
             }
@@ -98,9 +100,11 @@ impl Settings {
         let image = VideoInfo::from_caps(caps).ok()?;
         let is_woven = self.weaves && image.height() * 2 == shape.size.height;
 
-        let mut output = match image.interlace_mode() {
-            VideoInterlaceMode::Alternate => field_as_frame(caps, &image, shape.pixel_aspect)?,
-            _ => caps.to_owned(),
+        let is_field = image.interlace_mode() == VideoInterlaceMode::Alternate;
+        let mut output = if is_field {
+            field_as_frame(caps, &image, shape.pixel_aspect)?
+        } else {
+            caps.to_owned()
         };
         if is_woven {
             let frame = output.make_mut();
@@ -123,6 +127,7 @@ impl Settings {
         let work = Work {
             input,
             fields,
+            single_field: (is_field && !is_on_gpu).then(|| image.clone()),
             field_image: is_woven.then_some(image),
             first_field: previous.and_then(|previous| previous.first_field),
             is_on_gpu,
@@ -165,6 +170,10 @@ impl Work {
                 return Some(false);
             };
             *buffer = self.fields.weave([&first, &*buffer], image, &self.input)?;
+        }
+        // The video meta of a field has the height of a frame, which would be read beyond its end.
+        if let Some(field) = &self.single_field {
+            *buffer = fields::as_frame(buffer, field, &self.input)?;
         }
 
         // Frames stay on a GPU only to be deinterlaced, which keeps one field in either order.

@@ -92,6 +92,18 @@ impl Fields {
     }
 }
 
+/// Copies a single field to a frame with the format `output`, which has as many lines.
+pub(super) fn as_frame(
+    buffer: &gst::BufferRef,
+    field: &VideoInfo,
+    output: &VideoInfo,
+) -> Option<gst::Buffer> {
+    let field = VideoFrameRef::from_buffer_ref_readable(buffer, field).ok()?;
+    assemble(buffer, output, |plane, line, _| {
+        line_of(&field, plane, line)
+    })
+}
+
 /// Makes a frame with the times of `original`. `source` gets a plane, the number of a line and the
 /// number of lines, and returns data that starts with that line.
 fn assemble<'a>(

@@ -253,7 +253,18 @@ fn a_piece_of_a_stringout_shows_the_right_frames() {
         let task =
             crate::stringouts::piece(&probe, item, probe.video.display, probe.video.frame_rate);
         let result = crate::stringouts::Rendered::piece(&shot.input, &task);
-        assert_eq!(numbers(&result.file), expected);
+
+        let found = colours(&result.file);
+        assert_eq!(found.len(), expected.len());
+        for (found, number) in found.into_iter().zip(expected) {
+            // The BT.709 levels that have the light of the sRGB levels 12, 24 and 30.
+            let level = match number {
+                1002 => 25,
+                1004 => 36,
+                _ => 42,
+            };
+            assert_close(found, [level; 3]);
+        }
     }
 }
 
