@@ -11,8 +11,6 @@ const SAMPLE: usize = 96;
 const STEP_MAX: usize = 17;
 /// A slice's header, and its entry in the picture's table.
 const SLICE_HEADER_BYTES: usize = 8;
-/// The frame header and a picture header.
-const FRAME_HEADER_BYTES: usize = 156 + 8;
 /// Apple allows a frame to exceed its profile's target by a tenth. The budgets use up half of that.
 const EXCESS_PERCENT_MAX: usize = 5;
 
@@ -82,12 +80,10 @@ impl Encoder {
         let profile = picture.format.profile;
         let macroblocks: usize = picture.positions.iter().map(|at| at.macroblocks).sum();
         let bits = profile.bits(macroblocks * picture.format.scan.first_lines().len());
-        // The headers count too, unless the frame is so tiny that they would starve it.
         let budget = bits * macroblocks / 8;
-        let budget = budget - FRAME_HEADER_BYTES.min(budget / 64);
 
         let (sampled_slices, sampled_macroblocks) = self.load_sample(picture);
-        let target = budget * sampled_macroblocks / macroblocks;
+        let target = bits * sampled_macroblocks / 8;
         let estimate = Quantisers::choose(profile.finest(), target, |quantiser| {
             let planes = self.sample[..sampled_slices * 3].iter();
             let sizes = planes.map(|plane| self.coder.size(self.simd, plane, quantiser));
@@ -147,9 +143,9 @@ impl Profile {
         let bits = match self {
             Self::Proxy => [300, 242, 220, 194],
             Self::Lt => [720, 560, 490, 440],
-            Self::Standard => [1050, 808, 710, 632],
-            Self::Hq => [1566, 1216, 1070, 950],
-            Self::P4444 => [2350, 1828, 1600, 1425],
+            Self::Standard => [1035, 808, 710, 632],
+            Self::Hq => [1550, 1216, 1070, 950],
+            Self::P4444 => [2320, 1828, 1600, 1425],
         };
         bits[size]
     }

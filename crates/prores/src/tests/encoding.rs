@@ -111,7 +111,7 @@ fn detail_between_the_sampled_slices_stays_within_the_budget() {
         .encode()
         .len();
 
-    let budget = 1566 * 64 * 24 / 8;
+    let budget = 1550 * 64 * 24 / 8;
     assert!(size.abs_diff(budget) < budget / 20, "{size} of {budget}");
 }
 
