@@ -47,6 +47,8 @@ pub struct FileState {
     /// `null` until there is a file, and for a string-out or a ZIP archive of frames.
     pub size_bytes: Option<u64>,
     /// Whether a new render would give another file. Request the file again to replace it.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required = true))]
     pub outdated: bool,
     /// Why it is outdated: `source`, `timecode`, `name`, `lut`, `grade`, `audio`, `fields`,
     /// `subtitles` or `earlier_release`. Later versions can add values.
