@@ -200,9 +200,9 @@ impl Error {
 
     /// A subclip or a proxy has no file to download.
     pub(super) fn not_rendered(reference: Reference, status: FileStatus) -> Self {
-        let (code, name, path) = match reference {
-            Reference::Subclip(id) => ("clip_not_rendered", "subclip", format!("clips/{id}")),
-            Reference::Proxy(id) => ("proxy_not_ready", "proxy", format!("proxies/{id}")),
+        let (name, path) = match reference {
+            Reference::Subclip(id) => ("subclip", format!("clips/{id}")),
+            Reference::Proxy(id) => ("proxy", format!("proxies/{id}")),
         };
         let detail = match status {
             FileStatus::Queued | FileStatus::Rendering => format!(
@@ -215,7 +215,11 @@ impl Error {
                 "The {name} has not been rendered yet. Render it with POST /api/v1/{path}/render."
             ),
         };
-        Self::new(StatusCode::CONFLICT, code, detail)
+
+        match reference {
+            Reference::Subclip(_) => Self::new(StatusCode::CONFLICT, "clip_not_rendered", detail),
+            Reference::Proxy(_) => Self::new(StatusCode::CONFLICT, "proxy_not_ready", detail),
+        }
     }
 
     pub(super) fn pulled_file_not_found() -> Self {
