@@ -1,10 +1,10 @@
 //! Counts a card's finished videos and edit proxies, and estimates when the others will be finished.
 
+use api_types::editing::file::FileStatus;
 use api_types::estimate::CardProgress;
 use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::Catalog;
-use catalog::editing::file;
 use catalog::library::video::Status;
 use protocol::id::CardId;
 
@@ -13,6 +13,7 @@ use crate::error::Error;
 use crate::render::estimate::Estimator;
 use crate::server::extract::{Id, Json};
 use crate::state::Api;
+use crate::view::file::Files;
 
 /// Get the progress of a card
 ///
@@ -55,7 +56,7 @@ pub(super) fn of(
             let has_failed = proxy.failure.is_some();
             progress.proxies += 1;
             progress.proxies_ready +=
-                u64::from(catalog.status_of_proxy(proxy) == file::Status::Ready);
+                u64::from(Files::of_proxy(catalog, proxy).status() == FileStatus::Ready);
             progress.failed += u64::from(has_failed);
         }
 
