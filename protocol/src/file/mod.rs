@@ -132,6 +132,14 @@ impl Spec {
         BlobHash::of(&bytes.expect("plain data always encodes"))
     }
 
+    /// What the pieces of the file must have in common. A sequence can get a new generation between two
+    /// pieces, and the file then continues if its frames are the same.
+    pub fn fingerprint(&self) -> BlobHash {
+        let mut spec = self.clone();
+        spec.source.shown_by = None;
+        spec.hash()
+    }
+
     pub fn preset(&self) -> Option<&Preset> {
         self.output.preset()
     }
@@ -215,6 +223,16 @@ mod tests {
 
         assert_eq!(old.changes(&new), expected);
         assert_eq!(old.hash() == new.hash(), expected.is_empty());
+    }
+
+    #[test]
+    fn pieces_still_match_after_their_sequence_has_grown() {
+        let (old, mut new) = (Spec::default(), Spec::default());
+        new.source.shown_by = Some(GenerationId::default());
+        assert_eq!(old.fingerprint(), new.fingerprint());
+
+        new.frames.end = 1;
+        assert_ne!(old.fingerprint(), new.fingerprint());
     }
 
     #[test]

@@ -30,7 +30,7 @@ pub(crate) fn manifest(
 ) -> Result<Manifest, Failure> {
     let index = serde_json::to_vec(index).map_err(|error| internal(&error.to_string()))?;
     let piece = FilePiece {
-        fingerprint: spec.hash(),
+        fingerprint: spec.fingerprint(),
         index: output.write("index", "json", &index)?,
         samples,
     };

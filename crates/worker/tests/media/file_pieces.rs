@@ -107,7 +107,7 @@ impl Source {
             let folder = self.new_folder();
             let manifest = render(task, &folder);
             let fingerprint = manifest.piece.as_ref().map(|piece| piece.fingerprint);
-            assert_eq!(fingerprint, join.as_file().map(|join| join.spec.hash()));
+            assert_eq!(fingerprint, join.as_file().map(|it| it.spec.fingerprint()));
             for object in manifest.objects() {
                 fs::copy(folder.join(&object.name), inputs.join(&object.name)).expect("copied");
             }

@@ -477,7 +477,7 @@ impl AttemptContext {
         if let (Some(pieces), Task::File(task)) = (&attempt.pieces, &task) {
             let join = Join {
                 attempt,
-                fingerprint: task.spec.hash(),
+                fingerprint: task.spec.fingerprint(),
                 pieces,
                 folder,
             };
