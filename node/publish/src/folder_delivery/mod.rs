@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use catalog::Catalog;
 use catalog::editing::proxy::Proxy;
 use changes::ChangeTracker;
 use checksum_file::Next;
@@ -145,8 +146,9 @@ pub struct Service {
     is_outdated: bool,
     /// Whether the newest plan writes files whose old copies have to be removed afterwards.
     is_moving: bool,
-    /// The paths of the outdated files that the last plan left out.
-    withheld: BTreeSet<String>,
+    /// The outdated files that the last plan left out, and those that it moves.
+    withheld: BTreeSet<Write>,
+    outdated_copies: BTreeSet<Source>,
     /// Whether the node was disconnected during the last step.
     is_offline: bool,
     /// The checksum that is being computed for a card.
@@ -199,6 +201,7 @@ impl Service {
             is_outdated: true,
             is_moving: false,
             withheld: BTreeSet::new(),
+            outdated_copies: BTreeSet::new(),
             is_offline: false,
             hashing: None,
             troubles,
@@ -266,6 +269,10 @@ impl Service {
     pub async fn step(&mut self, now: Timestamp) -> bool {
         let is_offline = self.catalog.is_disconnected();
         self.is_outdated |= std::mem::replace(&mut self.is_offline, is_offline) != is_offline;
+        let is_poll_due = self.polled_at.is_some_and(|at| now.since(at) >= POLL_EVERY);
+        if is_poll_due && self.has_current_withheld_file() {
+            self.news.forget();
+        }
         self.follow().await;
         self.watch_nodes(now);
         let is_due = self.queue.due().is_some_and(|due| due <= now);
@@ -431,13 +438,16 @@ impl Service {
         let Plan {
             mut writes,
             withheld,
+            outdated_copies,
             mut moved,
             unwanted,
             is_moving,
         } = plan;
         self.is_moving = is_moving;
-        let withheld: BTreeSet<String> = withheld.into_iter().map(|it| it.path_stem).collect();
-        for path in withheld.difference(&self.withheld) {
+        self.outdated_copies = outdated_copies;
+        let withheld: BTreeSet<Write> = withheld.into_iter().collect();
+        for write in withheld.difference(&self.withheld) {
+            let path = write.path_stem.as_str();
             info!(
                 path,
                 "an outdated file is not delivered until it is rendered again"
@@ -507,10 +517,15 @@ impl Service {
             .is_some_and(|(file, rules)| self.catalog.read(|all| rules.restricts(all, file)))
     }
 
-    fn has_copy(&self, source: Source) -> bool {
-        let state = self.state.lock();
-        let mut files = state.journals.delivered().files();
-        files.any(|(_, file)| file.source == source)
+    /// Undoing a change of a project's LUT makes a file current again, but has no effect to follow.
+    fn has_current_withheld_file(&self) -> bool {
+        let catalog = self.catalog.read(Catalog::clone);
+        self.withheld.iter().any(|write| match write.source {
+            Source::Proxy { generation, .. } | Source::Subclip { generation } => {
+                !catalog.is_outdated(generation)
+            }
+            Source::Card(_) => false,
+        })
     }
 
     fn vanished_videos(&self) -> BTreeSet<VideoId> {
@@ -608,7 +623,9 @@ impl Service {
             return Ok(true);
         }
         // The file may also have become outdated.
-        if self.catalog.read(|all| all.is_outdated(generation.id)) && !self.has_copy(write.source) {
+        if self.catalog.read(|all| all.is_outdated(generation.id))
+            && !self.outdated_copies.contains(&write.source)
+        {
             self.news.forget();
             return Ok(true);
         }

@@ -34,6 +34,8 @@ pub struct Plan {
     pub writes: Vec<Write>,
     /// The outdated files that were never delivered. They wait for their replacements.
     pub withheld: Vec<Write>,
+    /// The outdated files among the writes, which only move a file that the folder has.
+    pub outdated_copies: BTreeSet<Source>,
     /// Old copies of files that have been delivered at a new path.
     pub moved: Vec<String>,
     /// Files that no longer belong in the folder. They are removed if their source was deleted or
@@ -86,6 +88,8 @@ pub fn plan(
             if entry.is_outdated && !sources.contains(&entry.source) {
                 plan.withheld.push(write);
             } else {
+                plan.outdated_copies
+                    .extend(entry.is_outdated.then_some(entry.source));
                 writes.push((entry.since, write));
             }
         }

@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use catalog::Command;
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
+use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
 use node_base::config::{FileKind, NameConflicts};
@@ -756,4 +757,26 @@ async fn a_proxy_takes_the_name_of_one_whose_video_no_longer_exists() {
     cluster.proxy(successor, "prores-proxy", "second").await;
     node.run(10).await;
     world.check(&[("A001/Proxy/C0001.mov", "second")]);
+}
+
+#[tokio::test]
+async fn an_outdated_file_is_delivered_once_the_change_is_undone() {
+    let world = World::new().await;
+    let set_lut = |curve: Option<&str>| {
+        Command::SetColourTransform(SetColourTransform {
+            of: TransformScope::Project(ProjectId::LIBRARY),
+            colour_transform: curve.map(|name| ColourTransform::Curve(name.to_owned())),
+        })
+    };
+    let video = world.cluster.video(None, "a.mov").await;
+    world.cluster.proxy(video, "h264", "without a LUT").await;
+    world.cluster.propose(set_lut(Some("logc3"))).await;
+
+    let mut node = world.start(|options| options.preset = Some("h264".to_owned()));
+    node.run(0).await;
+    world.check(&[]);
+
+    world.cluster.propose(set_lut(None)).await;
+    node.run(60).await;
+    world.check(&[("Proxy/a.mov", "without a LUT")]);
 }
