@@ -67,7 +67,6 @@ impl<'a> Frame<'a> {
             width,
             height,
             scan,
-            colour: [fixed[14], fixed[15], fixed[16]],
             is_444,
             alpha_bits,
             matrices: [luma, chroma],

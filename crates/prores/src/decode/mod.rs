@@ -54,7 +54,6 @@ pub struct Frame<'a> {
     width: u16,
     height: u16,
     scan: Scan,
-    colour: [u8; 3],
     is_444: bool,
     /// Bits per alpha value; 0 without alpha.
     alpha_bits: u32,
@@ -85,11 +84,6 @@ impl Frame<'_> {
     /// Width and height at full size.
     pub fn coded_size(&self) -> (u16, u16) {
         (self.width, self.height)
-    }
-
-    /// Colour primaries, transfer characteristics and matrix coefficients (ITU-T H.273).
-    pub fn colour(&self) -> [u8; 3] {
-        self.colour
     }
 
     /// Whether the output is 4:4:4 with 12 bits per sample. Otherwise it is 4:2:2 with 10 bits.

@@ -57,7 +57,6 @@ struct Output {
     format: VideoFormat,
     width: u16,
     height: u16,
-    colour: [u8; 3],
 }
 
 #[glib::object_subclass]
@@ -140,7 +139,6 @@ impl VideoDecoderImpl for Decoder {
             },
             width: size.of(width),
             height: size.of(height),
-            colour: frame.colour(),
         })?;
         self.decode(&frame, size, settings.threads, &mut output)?;
         self.obj().finish_frame(output)
@@ -158,14 +156,7 @@ impl Decoder {
         }
 
         let (width, height) = (output.width.into(), output.height.into());
-        let mut state =
-            element.set_output_state(output.format, width, height, Some(&stream.input))?;
-        let caps = state.info().to_caps();
-        let mut caps = caps.map_err(|_| gst::FlowError::NotNegotiated)?;
-        let colorimetry = colorimetry(stream.input.caps(), output.colour);
-        caps.make_mut().set("colorimetry", colorimetry.to_string());
-        state.set_caps(&caps);
-
+        let state = element.set_output_state(output.format, width, height, Some(&stream.input))?;
         element.negotiate(state)?;
         stream.output = Some(output);
         Ok(())
@@ -225,41 +216,4 @@ fn decode_bands(bands: Vec<Band<'_>>, threads: usize) -> Result<(), Error> {
         work();
     });
     result.into_inner()
-}
-
-/// The container's colour description, completed from the frame header as `avdec_prores` does it.
-fn colorimetry(input: Option<&gst::CapsRef>, header: [u8; 3]) -> gst_video::VideoColorimetry {
-    use gst_video::{
-        VideoColorMatrix as Matrix, VideoColorPrimaries as Primaries, VideoColorRange as Range,
-        VideoColorimetry as Colorimetry, VideoTransferFunction as Transfer,
-    };
-
-    fn known<T: PartialEq + Copy>(value: Option<T>, unknown: T, default: T) -> T {
-        value.filter(|value| *value != unknown).unwrap_or(default)
-    }
-
-    let text = input.and_then(|caps| caps.structure(0)?.get::<&str>("colorimetry").ok());
-    let tagged = text.and_then(|text| text.parse::<Colorimetry>().ok());
-    let [primaries, transfer, matrix] = header.map(u32::from);
-    // In a ProRes header, 0 means unknown and not RGB.
-    let matrix = known(Some(Matrix::from_iso(matrix)), Matrix::Rgb, Matrix::Unknown);
-
-    Colorimetry::new(
-        known(
-            tagged.map(|it| it.range()),
-            Range::Unknown,
-            Range::Range16_235,
-        ),
-        known(tagged.map(|it| it.matrix()), Matrix::Unknown, matrix),
-        known(
-            tagged.map(|it| it.transfer()),
-            Transfer::Unknown,
-            Transfer::from_iso(transfer),
-        ),
-        known(
-            tagged.map(|it| it.primaries()),
-            Primaries::Unknown,
-            Primaries::from_iso(primaries),
-        ),
-    )
 }

@@ -2,7 +2,8 @@
 //!
 //! A frame that is very detailed, interlaced or of another size comes out at full size, so the
 //! elements downstream must accept a change of size at any frame. The pixel formats are those of
-//! `avdec_prores`, without alpha.
+//! `avdec_prores`, without alpha. The frame header's colours are ignored, because the frame stage
+//! takes them from the probe.
 
 mod element;
 #[cfg(test)]

@@ -46,8 +46,12 @@ fn to_half(decoder: Pipeline) -> Pipeline {
     };
     chain![
         decoder,
-        // Jobs follow the probe's field order, whatever a frame's header says.
-        pipeline::retag(raw_video().with("interlace-mode", "progressive")),
+        // Jobs follow the probe's field order and colours, whatever a frame's header says.
+        pipeline::retag(
+            raw_video()
+                .with("interlace-mode", "progressive")
+                .with("colorimetry", "bt709")
+        ),
         pipeline::element("videoconvert").set("dither", "none"),
         pipeline::element("videoscale").set("method", "catrom"),
         raw_video().with("format", VideoFormat::I420).size(size),
@@ -193,25 +197,13 @@ fn damage_is_reported_and_the_next_frame_is_intact() {
     }
 }
 
-/// In GStreamer 1.26, `avdec_prores` replaces the header's colours with defaults, so it is the
-/// reference only for the other tags.
 #[test]
-fn tags_come_from_the_container_and_then_the_frame_header() {
-    let mut frame = encoded(FORMAT, waves);
-    for (container, header, expected) in [
-        ("", [1, 1, 1], "bt709"),
-        ("", [2, 2, 2], "2:0:0:0"),
-        (",pixel-aspect-ratio=4/3", [9, 16, 9], "bt2100-pq"),
-        (",colorimetry=bt601", [9, 18, 9], "bt601"),
-        (",colorimetry=(string)0:3:0:0", [9, 18, 9], "2:3:15:7"),
-    ] {
-        frame[22..25].copy_from_slice(&header);
-        let caps = |decoder: Pipeline| {
-            let samples = run(&format!("{CAPS}{container}"), &[frame.clone()], decoder);
-            samples[0].caps_owned().unwrap()
-        };
-        let other_tags = |caps: &gst::Caps| {
-            let info = VideoInfo::from_caps(caps).unwrap();
+fn tags_are_those_of_libavcodec() {
+    let frames = [encoded(FORMAT, waves)];
+
+    for container in ["", ",pixel-aspect-ratio=4/3"] {
+        let tags = |decoder: Pipeline| {
+            let info = info(&run(&format!("{CAPS}{container}"), &frames, decoder)[0]);
             (
                 info.chroma_site(),
                 info.par(),
@@ -219,15 +211,7 @@ fn tags_come_from_the_container_and_then_the_frame_header() {
                 info.interlace_mode(),
             )
         };
-
-        let own = caps(half());
-        let colorimetry: &str = own.structure(0).unwrap().get("colorimetry").unwrap();
-        assert_eq!(colorimetry, expected, "{container} {header:?}");
-        assert_eq!(
-            other_tags(&own),
-            other_tags(&caps(libavcodec())),
-            "{container} {header:?}"
-        );
+        assert_eq!(tags(half()), tags(libavcodec()), "{container}");
     }
 }
 
