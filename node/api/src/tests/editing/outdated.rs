@@ -4,6 +4,7 @@ use api_types::editing::file::{FileState, FileStatus, Impact};
 use api_types::editing::grade::GradeImport;
 use api_types::editing::proxy::Proxy;
 use api_types::editing::subclip::Subclip;
+use api_types::estimate::CardProgress;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::RuleCommand;
@@ -143,6 +144,12 @@ async fn a_proxy_is_queued_as_soon_as_its_grade_changes() {
     assert_eq!(proxy.file.status, FileStatus::Queued);
     assert_eq!(proxy.file.changed_inputs, ["grade"]);
     assert_eq!(proxy.grade, None, "the old file has none");
+
+    let slot = json!({"key": "A001/1", "name": "A001", "path": "C1.MP4", "video": shot.video});
+    let card: Value = shot.send(Method::POST, "cards", slot).await.json();
+    let path = format!("cards/{}/progress", card["id"].as_str().unwrap());
+    let progress: CardProgress = shot.get(&path).await.json();
+    assert_eq!((progress.proxies_ready, progress.proxies), (0, 1));
 
     shot.request_proxy().await;
     shot.render().await;
