@@ -153,6 +153,10 @@ impl<'a> Job<'a> {
 
                 let can_copy =
                     probe.render_path() == RenderPath::Copy && probe.video.held_frames == 0;
+                if can_copy && !task.probe.video.random_access && task.spec.frames.start > 0 {
+                    task.probe.video.random_access = copy::has_indexed_gops(self.with(&task));
+                }
+
                 let steps = &mut Steps::new(progress);
                 if let Kind::Copy(mode) = task.spec.output {
                     if can_copy && let Some(manifest) = self.with(&task).copy(mode, steps)? {

@@ -14,6 +14,7 @@ use container::mp4::cut::{Cut, Error, TrackCut};
 use container::mp4::excerpt::Bounds;
 use container::mp4::lead_in;
 use container::mp4::movie::Movie;
+use container::mp4::random_access::FrameIndex;
 use protocol::failure::Failure;
 use protocol::media::fallback::is_avoidable;
 use protocol::media::manifest::Manifest;
@@ -26,6 +27,7 @@ use super::{Job, audio, method};
 use crate::base::parser_log::{self, VIDEO_FROM_START};
 use crate::base::pipeline::internal;
 use crate::source::Index;
+use crate::source::codec::is_progressive;
 use crate::source::original::Original;
 use crate::source::sample_reader::unreadable;
 use crate::write::file::{VIRTUAL_FILE, cannot_cut, parse_movie};
@@ -92,6 +94,23 @@ pub(super) fn has_one_description(movie: &Movie<'_>) -> bool {
     movie.video().is_none_or(|video| video.entries() <= 1)
 }
 
+/// Whether sample tables locate the GOPs, even if those are too long for the pieces of a ladder.
+pub(super) fn has_indexed_gops(job: Job<'_>) -> bool {
+    let video = &job.task.probe.video;
+    let is_timed = !video.variable_frame_rate || is_progressive(video);
+    if !is_timed || !matches!(&*video.codec, "h264" | "hevc") {
+        return false;
+    }
+    let Ok(Some(tables)) = sample_tables(job) else {
+        return false;
+    };
+
+    movie(job, &tables).is_ok_and(|movie| {
+        let track = movie.video().filter(|_| has_one_description(&movie));
+        track.is_some_and(|track| FrameIndex::of(track, movie.timescale).is_ok())
+    })
+}
+
 /// All tracks of `movie` around the frames of `job`, with edit lists that hide the rest.
 pub(super) fn around<'a>(job: Job<'_>, movie: &'a Movie<'a>) -> Result<Tracks<'a>, Failure> {
     by_tables(job, movie, Bounds::Hidden)
@@ -142,7 +161,7 @@ impl Copier<'_> {
                 }
             }
         }
-        self.write(tracks, movie, 0, steps)
+        self.write(tracks, movie, None, steps)
     }
 
     fn by_own_parser(self, steps: &mut Steps<'_>) -> Result<Option<Manifest>, Failure> {
@@ -189,7 +208,7 @@ impl Copier<'_> {
                 excerpt.frames,
             )
         };
-        self.write(tracks, &movie, 0, steps)
+        self.write(tracks, &movie, None, steps)
     }
 
     fn by_demuxer(self, steps: &mut Steps<'_>) -> Result<Option<Manifest>, Failure> {
@@ -221,15 +240,17 @@ impl Copier<'_> {
         frames.end = frames.end.saturating_add_signed(first);
 
         let tracks = Tracks::new(cut, vec![file], Reader::Pipeline, frames);
-        self.write(tracks, &movie, first, steps)
+        let path = remuxed.path.as_str();
+        let part = smart::Part { path, first, count };
+        self.write(tracks, &movie, Some(part), steps)
     }
 
-    /// Writes `tracks`, which are cut out of `movie`. Its frame 0 is frame `first` of the source.
+    /// Writes `tracks`, which are cut out of `movie`: the source, or a `part` of it.
     fn write<'m>(
         self,
         mut tracks: Tracks<'m>,
         movie: &'m Movie<'m>,
-        first: i64,
+        part: Option<smart::Part<'_>>,
         steps: &mut Steps<'_>,
     ) -> Result<Option<Manifest>, Failure> {
         let mut task = self.job.task.clone();
@@ -240,7 +261,7 @@ impl Copier<'_> {
         steps.plan(audio::work(&task) + writing);
         match self.goal {
             Goal::Smart => {
-                if !smart::start_at_in_point(job, &mut tracks, movie, first, self.scratch, steps)? {
+                if !smart::start_at_in_point(job, &mut tracks, movie, part, self.scratch, steps)? {
                     return Ok(None);
                 }
             }

@@ -41,6 +41,7 @@ const GROUP_MIN_BYTES: u64 = 4 << 20;
 /// The frames around a subclip, as a MOV file.
 pub(super) struct Remuxed {
     pub(super) file: File,
+    pub(super) path: String,
     pub(super) moov: Vec<u8>,
     /// The number of frames in the file.
     pub(super) count: u64,
@@ -270,11 +271,13 @@ impl Remuxer {
         let mut stream = self.scratch.stream()?;
         file::write(&layout, &files, &mut stream, &mut |_, _| ())?;
         let object = stream.finish("remuxed", "mov")?;
-        let moov = read_index(&self.scratch.path(&object)).map_err(|error| unreadable(&error))?;
+        let path = self.scratch.path(&object);
+        let moov = read_index(&path).map_err(|error| unreadable(&error))?;
 
         let (start, end) = (start - discarded, end - discarded);
         Ok(Some(Remuxed {
             file: self.scratch.open(&object)?,
+            path,
             moov: moov.unwrap_or_default(),
             count,
             frames: FrameRange { start, end },

@@ -9,6 +9,7 @@ use container::mp4::movie::{Movie, Track};
 use protocol::failure::Failure;
 use protocol::file::Output as FileKind;
 use protocol::media::FrameRange;
+use protocol::media::probe::{Found, Probe};
 use protocol::subclip::{Method, check_smart_render};
 
 use super::select::video_of;
@@ -26,13 +27,34 @@ use crate::write::output::Output;
 /// The fallback if smart rendering fails.
 const ENCODE_ALL: &str = "Encoding the whole subclip";
 
+/// A remuxed MOV file with `count` frames of the source, from frame `first`.
+#[derive(Clone, Copy)]
+pub(super) struct Part<'a> {
+    pub(super) path: &'a str,
+    pub(super) first: i64,
+    pub(super) count: u64,
+}
+
+impl Part<'_> {
+    /// Makes the source's `probe` describe this file. The duration stays, because it gives the bit rate.
+    fn describe(self, probe: &mut Probe) {
+        "mov".clone_into(&mut probe.container);
+        (probe.video.frames, probe.video.random_access) = (self.count, true);
+        probe.found = Found {
+            profile: probe.found.profile.take(),
+            gamma: probe.found.gamma,
+            ..Found::default()
+        };
+    }
+}
+
 /// Replaces the frames of `tracks` before the first keyframe with encoded ones, so that none is hidden.
-/// They are cut out of `movie`, whose frame 0 is frame `first` of the source. Returns whether it can.
+/// They are cut out of `movie`, which is the source or a `part` of it. Returns whether it can.
 pub(super) fn start_at_in_point<'a>(
     job: Job<'_>,
     tracks: &mut Tracks<'a>,
     movie: &'a Movie<'a>,
-    first: i64,
+    part: Option<Part<'_>>,
     scratch: &Output,
     steps: &mut Steps<'_>,
 ) -> Result<bool, Failure> {
@@ -41,6 +63,7 @@ pub(super) fn start_at_in_point<'a>(
         return Ok(true);
     }
 
+    let first = part.map_or(0, |part| part.first);
     let [start, end] =
         [tracks.frames.start, tracks.frames.end].map(|it| it.saturating_add_signed(-first));
     let can_match = check_smart_render(&job.task.probe.video).is_ok() && &track.codec == b"avc1";
@@ -53,7 +76,12 @@ pub(super) fn start_at_in_point<'a>(
         return Ok(false);
     }
 
-    let mut head = job.task.clone();
+    let (mut head, mut input) = (job.task.clone(), job.input);
+    // Such a source would be decoded from its start.
+    if let Some(part) = part.filter(|_| !head.probe.video.random_access) {
+        part.describe(&mut head.probe);
+        (input, head.spec.frames.start) = (part.path, start);
+    }
     head.spec.output = FileKind::H264;
     head.spec.frames.end = head.spec.frames.start + seam.head.len();
     let mut plan = Plan::new(&head, None)?;
@@ -65,7 +93,11 @@ pub(super) fn start_at_in_point<'a>(
     let encoding = 16 * video::work(&head);
     steps.plan(encoding + audio::work(job.task) + tracks.frames.len());
     let encoded = steps.run(encoding, |progress| {
-        video::encode(job.with(&head), &plan, None, scratch, progress)
+        let job = Job {
+            input,
+            ..job.with(&head)
+        };
+        video::encode(job, &plan, None, scratch, progress)
     })?;
     let sets = Avcc::parse(&encoded.index.record).and_then(|own| avcc.joined(&own));
     let Some(sets) = sets.or_fall_back(ENCODE_ALL) else {
