@@ -14,6 +14,7 @@ use protocol::subclip::{Method, check_smart_render};
 
 use super::select::video_of;
 use crate::base::parser_log::{self, OrFallBack as _};
+use crate::decode::attempt;
 use crate::jobs::file::assemble::Tracks;
 use crate::jobs::file::plan::Plan;
 use crate::jobs::file::steps::Steps;
@@ -78,7 +79,8 @@ pub(super) fn start_at_in_point<'a>(
 
     let (mut head, mut input) = (job.task.clone(), job.input);
     // Such a source would be decoded from its start.
-    if let Some(part) = part.filter(|_| !head.probe.video.random_access) {
+    let part = part.filter(|_| !head.probe.video.random_access);
+    if let Some(part) = part {
         part.describe(&mut head.probe);
         (input, head.spec.frames.start) = (part.path, start);
     }
@@ -99,6 +101,8 @@ pub(super) fn start_at_in_point<'a>(
         };
         video::encode(job, &plan, None, scratch, progress)
     })?;
+    attempt::shift_damage(part.map_or(0, |part| part.first));
+
     let sets = Avcc::parse(&encoded.index.record).and_then(|own| avcc.joined(&own));
     let Some(sets) = sets.or_fall_back(ENCODE_ALL) else {
         return Ok(false);
