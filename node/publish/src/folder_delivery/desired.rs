@@ -14,7 +14,7 @@ use catalog::library::video::Video;
 use catalog::upload::card::Slot;
 use node_base::config::FileKind;
 use node_base::delivery_journal::record::{File, OnCard, Source, Subject};
-use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
+use protocol::id::{BlobHash, CardId, GenerationId, NodeId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
 use super::names;
@@ -182,6 +182,22 @@ impl Rules {
             Some(project) => video.project == project,
             None => !self.restricted.contains(&video.project),
         }
+    }
+
+    /// Whether the rendered file `id` belongs in the folder.
+    pub(super) fn delivers(&self, catalog: &Catalog, id: GenerationId) -> bool {
+        let video = catalog
+            .generation(id)
+            .and_then(|it| catalog.video(it.video));
+        let Some(video) = video.filter(|video| self.includes(video)) else {
+            return false;
+        };
+
+        let files = of_video(catalog, self, video);
+        files.iter().any(|(_, file)| match file.source {
+            Source::Proxy { generation, .. } | Source::Subclip { generation } => generation == id,
+            Source::Card(_) => false,
+        })
     }
 
     /// Whether `file` is from a restricted project. Its video can be in the trash.

@@ -185,7 +185,8 @@ impl Cluster {
         subclip
     }
 
-    async fn render(&self, video: VideoId, target: Unit, content: &str) {
+    /// Finishes the queued file of `video`.
+    pub(super) async fn render(&self, video: VideoId, target: Unit, content: &str) {
         let totals = JobResult::Unit(UnitTotals {
             frames: FRAMES,
             ..UnitTotals::default()

@@ -16,6 +16,7 @@ mod moved;
 mod names;
 mod queue;
 mod remove;
+mod replace;
 mod warnings;
 mod write;
 
@@ -26,6 +27,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Catalog;
+use catalog::editing::file::Replacer;
 use catalog::editing::proxy::Proxy;
 use changes::ChangeTracker;
 use checksum_file::Next;
@@ -133,6 +135,7 @@ pub struct Service {
     edge: Edge,
     originals: blob::Fetcher,
     news: ChangeTracker,
+    replacer: Replacer,
     rules: Option<Rules>,
     desired: DesiredFiles,
     state: Arc<Mutex<State>>,
@@ -200,6 +203,7 @@ impl Service {
             planned_at: None,
             is_outdated: true,
             is_moving: false,
+            replacer: Replacer::default(),
             withheld: BTreeSet::new(),
             outdated_copies: BTreeSet::new(),
             is_offline: false,
@@ -274,6 +278,9 @@ impl Service {
             self.news.forget();
         }
         self.follow().await;
+        if let Some(rules) = self.rules.as_ref().filter(|_| !is_offline) {
+            replace::request(&self.catalog, rules, &mut self.replacer).await;
+        }
         self.watch_nodes(now);
         let is_due = self.queue.due().is_some_and(|due| due <= now);
         let is_seen =
@@ -353,6 +360,7 @@ impl Service {
         };
         if self.rules.as_ref() != Some(&rules) {
             self.news.forget();
+            self.replacer = Replacer::default();
         }
         self.is_outdated |= self
             .news

@@ -18,6 +18,7 @@ use node_base::delivery_journal::record::{Entry, File, OnCard, Source, Subject};
 use node_base::delivery_journal::{self, Claim, Journals};
 use node_storage::blob::Fetcher;
 use protocol::id::{BlobHash, CardId, ClusterId, GenerationId, ProjectId, ProxyId, VideoId};
+use protocol::job::Unit;
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 
@@ -759,24 +760,49 @@ async fn a_proxy_takes_the_name_of_one_whose_video_no_longer_exists() {
     world.check(&[("A001/Proxy/C0001.mov", "second")]);
 }
 
+fn set_lut(curve: Option<&str>) -> Command {
+    Command::SetColourTransform(SetColourTransform {
+        of: TransformScope::Project(ProjectId::LIBRARY),
+        colour_transform: curve.map(|name| ColourTransform::Curve(name.to_owned())),
+    })
+}
+
 #[tokio::test]
 async fn an_outdated_file_is_delivered_once_the_change_is_undone() {
     let world = World::new().await;
-    let set_lut = |curve: Option<&str>| {
-        Command::SetColourTransform(SetColourTransform {
-            of: TransformScope::Project(ProjectId::LIBRARY),
-            colour_transform: curve.map(|name| ColourTransform::Curve(name.to_owned())),
-        })
-    };
     let video = world.cluster.video(None, "a.mov").await;
     world.cluster.proxy(video, "h264", "without a LUT").await;
     world.cluster.propose(set_lut(Some("logc3"))).await;
 
     let mut node = world.start(|options| options.preset = Some("h264".to_owned()));
     node.run(0).await;
+    node.run(1).await;
     world.check(&[]);
 
     world.cluster.propose(set_lut(None)).await;
-    node.run(60).await;
+    node.run(120).await;
     world.check(&[("Proxy/a.mov", "without a LUT")]);
+}
+
+#[tokio::test]
+async fn an_outdated_file_is_rendered_again_only_if_the_folder_gets_it() {
+    let world = World::new().await;
+    let video = world.cluster.video(None, "a.mov").await;
+    let other = world.cluster.proxy(video, "review", "not delivered").await;
+    world.cluster.proxy(video, "h264", "without a LUT").await;
+    let mut node = world.start(|options| options.preset = Some("h264".to_owned()));
+    node.run(0).await;
+
+    world.cluster.propose(set_lut(Some("logc3"))).await;
+    node.run(10).await;
+    world.check(&[("Proxy/a.mov", "without a LUT")]);
+    let catalog = &world.cluster.catalog;
+    assert_eq!(
+        catalog.read(|all| all.proxy(other).unwrap().rendering),
+        None
+    );
+
+    world.cluster.render(video, Unit::Proxy, "with a LUT").await;
+    node.run(20).await;
+    world.check(&[("Proxy/a.mov", "with a LUT")]);
 }

@@ -45,6 +45,30 @@ pub struct Replacer {
 impl Replacer {
     /// The commands that replace files. If one isn't applied, start a new [`Replacer`].
     pub fn step(&mut self, catalog: Catalog) -> Vec<Command> {
+        self.step_with(catalog, &Catalog::due_files)
+    }
+
+    /// Like [`Self::step`], for the files that a delivery folder gets and the leader leaves alone.
+    pub fn step_for(
+        &mut self,
+        catalog: Catalog,
+        is_delivered: &dyn Fn(&Catalog, GenerationId) -> bool,
+    ) -> Vec<Command> {
+        self.step_with(catalog, &|catalog, video| {
+            catalog
+                .references_of_video(video)
+                .filter(|it| catalog.is_replaced(*it, true) && !catalog.is_replaced(*it, false))
+                .filter_map(|it| catalog.files_of(it).newest())
+                .filter(|file| is_delivered(catalog, *file))
+                .collect()
+        })
+    }
+
+    fn step_with(
+        &mut self,
+        catalog: Catalog,
+        due_files: &dyn Fn(&Catalog, VideoId) -> Vec<GenerationId>,
+    ) -> Vec<Command> {
         if !catalog.level.stores_specs() {
             return Vec::new();
         }
@@ -56,7 +80,7 @@ impl Replacer {
         // The jobs of an unfinished file can't start until it is replaced, so it doesn't wait for room.
         let unfinished = changed.iter().filter(|id| catalog.is_building(**id));
         let mut due: BTreeSet<GenerationId> = unfinished
-            .flat_map(|video| catalog.due_files(*video))
+            .flat_map(|video| due_files(&catalog, *video))
             .collect();
         self.backlog.extend(changed);
 
@@ -64,7 +88,7 @@ impl Replacer {
         for _ in 0..BACKLOG_STEP {
             let next = (due.len() < room).then(|| self.backlog.pop_last());
             let Some(video) = next.flatten() else { break };
-            due.extend(catalog.due_files(video));
+            due.extend(due_files(&catalog, video));
         }
 
         self.seen = Some(catalog);
@@ -97,6 +121,10 @@ impl Catalog {
 
     /// Whether the leader will replace the newest file of `reference`.
     pub fn is_replaced_automatically(&self, reference: Reference) -> bool {
+        self.is_replaced(reference, false)
+    }
+
+    fn is_replaced(&self, reference: Reference, is_delivered: bool) -> bool {
         let files = self.files_of(reference);
         let file = files.newest().and_then(|id| self.generation(id));
         let Some((file, video)) = file.and_then(|it| Some((it, self.video(it.video)?))) else {
@@ -128,7 +156,7 @@ impl Catalog {
             Some(UnitState::Pending) if files.failure.is_none() => true,
             // It may be the only file of a disconnected site, so it is published first.
             Some(UnitState::Rendered { .. }) => false,
-            _ => is_wanted && !self.needs_paid_restore(video),
+            _ => (is_wanted || is_delivered) && !self.needs_paid_restore(video),
         }
     }
 
