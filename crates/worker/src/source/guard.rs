@@ -12,7 +12,7 @@ use std::time::SystemTime;
 
 use protocol::failure::{Failure, FailureClass};
 
-use crate::source::check::{Refusal, source_unreadable};
+use crate::source::check::source_unreadable;
 use crate::source::original;
 
 /// Runs `task`. If it rejects its `inputs` and one of them has changed, returns a retryable
@@ -62,7 +62,7 @@ mod tests {
             fs::write(&copy, "video").unwrap();
             let failed = run::<()>(&[Path::new("/"), &input], || {
                 meanwhile().unwrap();
-                Err(Refusal::Damaged.into())
+                Err(crate::source::check::Refusal::Damaged.into())
             });
             failed.unwrap_err().code.to_string()
         };
