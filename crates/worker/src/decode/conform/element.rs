@@ -58,6 +58,7 @@ struct Work {
 /// Replaces the caps and the frames that enter `element`.
 fn install(element: &gst::Element, settings: Settings) -> Result<(), Failure> {
     let pad = pad_of(element, "sink")?;
+    offer_any_caps(&pad);
     let work: Arc<Mutex<Option<Work>>> = Arc::default();
 
     let planned = Arc::clone(&work);
@@ -84,6 +85,22 @@ fn install(element: &gst::Element, settings: Settings) -> Result<(), Failure> {
         })
     });
     Ok(())
+}
+
+/// Hides the caps that later elements prefer. A decoder passes them on to its parser, and
+/// jpeg2000parse then chooses a stream format that it can't output.
+fn offer_any_caps(pad: &gst::Pad) {
+    let unanswered = gst::PadProbeType::QUERY_DOWNSTREAM | gst::PadProbeType::PUSH;
+    pad.add_probe(unanswered, |_, info| {
+        if let Some(query) = info.query_mut()
+            && let gst::QueryViewMut::Caps(query) = query.view_mut()
+        {
+            let filter = query.filter_owned();
+            query.set_result(&filter.unwrap_or_else(gst::Caps::new_any));
+            return gst::PadProbeReturn::Handled;
+        }
+        gst::PadProbeReturn::Ok
+    });
 }
 
 fn fail(pad: &gst::Pad, detail: &str) {
