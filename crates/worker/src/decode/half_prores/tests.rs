@@ -203,13 +203,12 @@ fn tags_are_those_of_libavcodec() {
 
     for container in ["", ",pixel-aspect-ratio=4/3"] {
         let tags = |decoder: Pipeline| {
-            let info = info(&run(&format!("{CAPS}{container}"), &frames, decoder)[0]);
-            (
-                info.chroma_site(),
-                info.par(),
-                info.fps(),
-                info.interlace_mode(),
-            )
+            let sample = run(&format!("{CAPS}{container}"), &frames, decoder).remove(0);
+            let fields = sample.caps().unwrap().structure(0).unwrap();
+            // `VideoInfo` guesses a siting, but the frame stage uses only one that the caps state.
+            let site = fields.get::<String>("chroma-site").ok();
+            let info = info(&sample);
+            (site, info.par(), info.fps(), info.interlace_mode())
         };
         assert_eq!(tags(half()), tags(libavcodec()), "{container}");
     }
