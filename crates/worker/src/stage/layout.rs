@@ -117,18 +117,45 @@ pub(super) fn of(caps: &gst::CapsRef, colour: Colour, has_alpha: bool) -> Option
 }
 
 fn subsampling(caps: &gst::CapsRef, info: &VideoInfo) -> [Subsampling; 2] {
-    let (format, site) = (info.format_info(), info.chroma_site());
-    let is_signalled = caps.iter().any(|fields| fields.has_field("chroma-site"));
+    // `info` has a default instead of the caps' siting if they have no colorimetry.
+    let stated = caps
+        .iter()
+        .find_map(|it| it.get::<&str>("chroma-site").ok());
+    let site = stated.and_then(|site| site.parse::<VideoChromaSite>().ok());
+    let format = info.format_info();
 
-    // Chroma is horizontally co-sited, except in JPEG and MPEG-1, which have 8 bits. GStreamer
-    // assumes their siting for any standard-definition frame that signals none.
+    // Chroma is horizontally co-sited, except in JPEG and MPEG-1, which have 8 bits.
     let is_left =
-        site.contains(VideoChromaSite::H_COSITED) || !is_signalled || format.depth()[0] > 8;
-    let is_top = site.contains(VideoChromaSite::V_COSITED);
+        site.is_none_or(|site| site.contains(VideoChromaSite::H_COSITED)) || format.depth()[0] > 8;
+    let is_top = site.is_some_and(|site| site.contains(VideoChromaSite::V_COSITED));
 
     [(format.w_sub()[1], is_left), (format.h_sub()[1], is_top)].map(|axis| match axis {
         (0, _) => Subsampling::Full,
         (shift, true) => Subsampling::Cosited(1 << shift),
         (shift, false) => Subsampling::Centred(1 << shift),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_siting_of_frames_without_a_colorimetry_is_kept() {
+        use Subsampling::{Centred, Cosited, Full};
+
+        gst::init().unwrap();
+        for (fields, expected) in [
+            ("format=Y41B,chroma-site=dv", [Cosited(4), Full]),
+            ("format=I420,chroma-site=mpeg2", [Cosited(2), Centred(2)]),
+            ("format=I420,chroma-site=jpeg", [Centred(2), Centred(2)]),
+            ("format=I420", [Cosited(2), Centred(2)]),
+        ] {
+            let caps = format!("video/x-raw,width=720,height=480,{fields}");
+            let caps: gst::Caps = caps.parse().unwrap();
+            let info = VideoInfo::from_caps(&caps).unwrap();
+
+            assert_eq!(subsampling(&caps, &info), expected, "{fields}");
+        }
+    }
 }
