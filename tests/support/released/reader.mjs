@@ -35,6 +35,9 @@ const NEW_WARNINGS = [
   /^colour$/,
 ];
 
+/** The presets of the recorded proxies that have a LUT. The upgrade to format level 7 marks those as outdated. */
+const PRESETS_WITH_LUT = new Set(["review", "cutting", "subtitled"]);
+
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
   card: (id) => `cards/${id}`,
@@ -54,6 +57,9 @@ function corrected(then, now, path) {
   // Up to 0.4.0, a restore discarded the renders of string-outs.
   if (then.status === "virtual" && now.status === "ready" && /stringout/.test(path)) {
     return { ...then, status: "ready", progress_permille: 1000 };
+  }
+  if (then.outdated === false && PRESETS_WITH_LUT.has(then.preset) && now.outdated) {
+    return { ...then, outdated: true, changed_inputs: ["earlier_release"] };
   }
   // Up to 0.4.0, a match by name was reported as a user's, with a flag.
   if ("is_by_name" in then) {
