@@ -485,7 +485,7 @@ await test("a new LUT reaches proxies, subclips and MP4 files on request", () =>
     );
   };
   cli("luts upload white.cube");
-  cli("proxies presets set look --from h264 --codec prores-lt");
+  cli("proxies presets set look --codec prores-lt --look");
   const create = `proxies create ${id} --preset h264`;
   const review = JSON.parse(cli(`--json ${create} -o before.mp4`).stdout).id;
   const range = `subclips create ${id} --in 0 --out 5 --preset look`;
@@ -495,7 +495,7 @@ await test("a new LUT reaches proxies, subclips and MP4 files on request", () =>
     cli(`luts set ${id} white --dry-run`).stdout,
     /makes 2 rendered files outdated/,
   );
-  assert.doesNotMatch(cli(`proxies show ${review}`).stdout, /outdated/);
+  assert.doesNotMatch(cli(`proxies show ${review}`).stdout, /outdated|relink/);
   assert.match(
     cli(`luts set ${id} white`).stderr,
     /makes 2 rendered files outdated/,

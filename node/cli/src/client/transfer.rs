@@ -72,7 +72,7 @@ pub(crate) fn cannot_write(error: &io::Error) -> Error {
 
 pub(crate) fn warn_outdated(name: &str) {
     print_notice(&table::printable(&format!(
-        "Warning: {name} is outdated. Create it again to update it."
+        "Warning: {name} is outdated. `reelmesh proxies create --wait` updates it, or waits for a render that has started."
     )));
 }
 

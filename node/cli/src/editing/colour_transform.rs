@@ -219,7 +219,7 @@ async fn set(
 }
 
 /// Returns the hash of the LUT with this name, or `text` unchanged if there is none.
-fn by_name(luts: &[Lut], text: String) -> Result<String, Error> {
+pub(super) fn by_name(luts: &[Lut], text: String) -> Result<String, Error> {
     let found = resolve(luts, &text, Accept::Exact)?;
     Ok(found.map_or(text, |lut| lut.blake3.clone()))
 }

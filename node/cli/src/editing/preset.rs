@@ -3,13 +3,14 @@
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use api_types::editing::proxy::{Preset, PresetChange, Presets};
+use api_types::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use protocol::preset::overlays::{self, Logo, Mask, Position, Slate, SlateLine, SubtitleBurnIn};
 use protocol::preset::{BurnIn, EditCodec, Overlays};
 use reqwest::Method;
 
+use super::colour_transform::by_name;
 use super::impact;
 use crate::client::{Client, unknown};
 use crate::progress::confirm;
@@ -49,6 +50,15 @@ pub(crate) struct SetArgs {
     /// Maximum length of the shorter side of a frame, in pixels.
     #[arg(long, value_name = "PIXELS")]
     lines: Option<u32>,
+    /// Apply the LUT and the grade that each video plays with, or stop that with `--look=false`.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    look: Option<bool>,
+    /// Apply this uploaded LUT instead of each video's own. `off` removes it from the preset.
+    #[arg(long, value_name = "NAME")]
+    lut: Option<String>,
+    /// Add the tracks of the synced audio, or stop that with `--synced-audio=false`.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    synced_audio: Option<bool>,
     /// Burn in text at top-left, top-centre, top-right, bottom-left, bottom-centre or bottom-right.
     /// Placeholders include `{frame}`, `{timecode}`, `{name}` and any field. Empty text removes it.
     #[arg(long, value_name = "POSITION=TEMPLATE", value_parser = text)]
@@ -106,7 +116,7 @@ pub(super) async fn run(
 ) -> Result<(), Error> {
     match action {
         None => list(shared, client).await,
-        Some(Action::Set(args)) => set(shared, client, *args).await,
+        Some(Action::Set(args)) => Box::pin(set(shared, client, *args)).await,
         Some(Action::Rm { name }) => {
             client.delete(&format!("/presets/{name}")).await?;
             confirm(shared, &format!("Deleted preset {name}."));
@@ -149,13 +159,24 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
     let is_review = codec == EditCodec::H264;
     let mut overlays = base.map(|base| base.overlays.clone()).unwrap_or_default();
     args.apply(&mut overlays)?;
+    let lut = match args.lut.as_deref() {
+        None => base.and_then(|base| base.lut.clone()),
+        Some("off") => None,
+        Some(name) => {
+            let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
+            Some(by_name(&luts, name.to_owned())?)
+        }
+    };
+    let look = args.look.or_else(|| Some(base?.colour_transform));
+    let synced_audio = args.synced_audio.or_else(|| Some(base?.synced_audio));
+
     let change = PresetChange {
         codec,
         lines: args.lines.or_else(|| base.map(|base| base.lines)),
-        lut: base.and_then(|base| base.lut.clone()),
+        lut,
         burn_in: base.map_or_else(BurnIn::default, |it| it.burn_in),
-        colour_transform: base.map_or(is_review, |base| base.colour_transform),
-        synced_audio: base.map_or(is_review, |base| base.synced_audio),
+        colour_transform: look.unwrap_or(is_review),
+        synced_audio: synced_audio.unwrap_or(is_review),
         overlays: Some(overlays),
         logo_png: args.logo.as_deref().map(read_logo).transpose()?,
     };

@@ -133,7 +133,8 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
         ("outdated", file::why_outdated(&proxy.file)),
     ]);
     table::details(shared, &value, &fields);
-    if let Some(report) = report.filter(|_| !shared.json) {
+    // NLEs don't relink to review files.
+    if let Some(report) = report.filter(|_| !shared.json && !proxy.codec.is_review()) {
         println!();
         print_report(&report);
     }
@@ -206,7 +207,9 @@ fn print_report(report: &Report) {
         let mark = if rule.holds { "ok  " } else { "FAIL" };
         println!(
             "  {mark} {:<13} {} / {}",
-            rule.rule, rule.original, rule.proxy
+            label(&rule.rule),
+            rule.original,
+            rule.proxy
         );
         if !rule.holds {
             println!("       {}", rule.note);
@@ -216,13 +219,18 @@ fn print_report(report: &Report) {
         let outcome = if editor.relinks {
             "relinks".to_owned()
         } else {
-            format!("does not relink: {}", editor.blocked_by.join(", "))
+            format!("does not relink: {}", label(&editor.blocked_by.join(", ")))
         };
         println!("{}: {outcome}", editor.editor);
         if !editor.warnings.is_empty() {
             println!("  warnings: {}", editor.warnings.join(", "));
         }
     }
+}
+
+/// The API calls the comparison of the frames `pictures`.
+fn label(rules: &str) -> String {
+    rules.replace("pictures", "frames")
 }
 
 /// Formats a proxy as one line of text, or as JSON.

@@ -135,7 +135,7 @@ impl Catalog {
             let made = made.entry(rule).or_default();
             if proxy.failure.is_some() {
                 made.failed += 1;
-            } else if self.file_of_proxy(proxy).is_some() {
+            } else if self.status_of_proxy(proxy) == super::file::Status::Ready {
                 made.ready += 1;
             } else {
                 made.waiting += 1;

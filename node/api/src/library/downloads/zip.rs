@@ -51,7 +51,7 @@ impl Archive {
         let outdated = list.outdated_paths().join("\n");
         if !outdated.is_empty() {
             let text = format!(
-                "These files are outdated. Create them again to update them.\n\n{outdated}\n"
+                "These files are outdated. Unless new ones are already being rendered, create them again.\n\n{outdated}\n"
             );
             list.files.push(Download::text("OUTDATED FILES.txt", text));
         }
