@@ -206,7 +206,7 @@ async fn the_files_that_a_lut_or_a_grade_would_affect_are_counted() {
 #[tokio::test]
 async fn the_proxies_that_a_rule_would_replace_are_counted() {
     let shot = Box::pin(Shot::new()).await;
-    let dnxhr = json!({"codec": "dnxhr_lb"});
+    let dnxhr = json!({"codec": "dnxhr_lb", "look": true});
     shot.send(Method::PUT, "presets/edit", dnxhr.clone()).await;
     let rule = json!({"name": "Dailies", "preset": "edit", "past": true});
     let rule: Value = shot.send(Method::POST, "rules", rule).await.json();
@@ -230,4 +230,12 @@ async fn the_proxies_that_a_rule_would_replace_are_counted() {
     ] {
         assert_eq!(shot.estimate(path, change).await, expected, "{path}");
     }
+
+    shot.set_lut(Some("s-log3")).await;
+    let again = json!({"preset": "edit"});
+    shot.send(Method::POST, "videos/$video/proxies", again)
+        .await;
+    let rules: Value = shot.get("rules").await.json();
+    assert_eq!(rules["items"][0]["ready"], 0);
+    assert_eq!(rules["items"][0]["waiting"], 1);
 }
