@@ -25,7 +25,7 @@ const SETTLES_AFTER: Span = Span::from_secs(30);
 /// Number of videos of its backlog that a [`Replacer`] checks in one step.
 const BACKLOG_STEP: usize = 5_000;
 
-/// What a change does to the finished files of subclips and proxies.
+/// What a change does to the files of subclips and proxies that are finished or have started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Impact {
     pub outdated: u64,
@@ -165,7 +165,11 @@ impl Catalog {
         let mut impact = Impact::default();
         for video in self.videos_reached_by(after) {
             for reference in after.references_of_video(video) {
-                let file = after.files_of(reference).rendered;
+                let files = after.files_of(reference);
+                let is_underway =
+                    |id: &GenerationId| files.failure.is_none() && after.has_file_started(*id);
+                let started = files.rendering.filter(is_underway);
+                let file = files.rendered.or(started);
                 let Some(spec) = file.and_then(|file| self.spec_of(file)) else {
                     continue;
                 };

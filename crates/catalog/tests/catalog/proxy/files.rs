@@ -224,6 +224,23 @@ fn a_changed_lut_reaches_a_proxy_on_request_and_that_of_a_rule_by_itself() {
 }
 
 #[test]
+fn a_file_that_has_to_start_again_counts_as_replaced() {
+    let mut studio = Studio::new();
+    studio.add_proxy(1, "h264");
+    let [job] = studio.queued().try_into().expect("one job");
+    let [assign, ..] = rendered(studio.catalog(), &job, studio.now + Span::from_secs(15));
+    studio.apply(assign);
+    // A queued file loses no work.
+    studio.add_proxy(2, "review");
+    let before = studio.catalog().clone();
+
+    studio.apply(set_project_lut("logc3"));
+
+    let impact = before.impact_of(studio.catalog());
+    assert_eq!((impact.outdated, impact.replaced), (1, 1));
+}
+
+#[test]
 fn synced_audio_replaces_a_proxy_and_marks_a_subclip() {
     let mut studio = Studio::new();
     studio.add_proxy(1, "h264");
