@@ -115,7 +115,9 @@ impl Catalog {
                 || spec.transcript == self.burned_transcript(video, spec.preset()))
     }
 
-    /// The specification that a file with `spec` would have now, apart from its date.
+    /// The specification that a file with `spec` would have now. Its date, and a reel that comes from
+    /// its video's name, stay those of the request. A pull still gets the reel of today's EDL, because
+    /// it resolves its files anew.
     pub(crate) fn spec_now(&self, spec: &Spec) -> Option<Spec> {
         let video = self.video(spec.video)?;
         let choice = Choice {
@@ -132,6 +134,9 @@ impl Catalog {
         let mut now = self.resolve(video, &choice, self.at());
         if let Some(date) = spec.values.get(DATE) {
             now.values.insert(DATE.to_owned(), date.clone());
+        }
+        if !spec.preset().is_some_and(|preset| preset.burn_in.name) {
+            now.name.clone_from(&spec.name);
         }
         Some(now)
     }

@@ -273,18 +273,22 @@ fn an_undone_change_renders_nothing() {
 }
 
 #[test]
-fn a_rename_outdates_only_the_files_with_the_name() {
+fn a_rename_outdates_only_the_files_that_show_the_name() {
     let mut studio = Studio::new();
+    let mut named = preset("named", 540);
+    named.burn_in.name = true;
+    studio.apply(save(named));
     studio.add_proxy(1, "h264");
-    studio.add_subclip(1, Mode::Encode);
+    studio.add_proxy(2, "named");
     // Its source has no reel, so the name becomes one.
     studio.add_subclip(2, Mode::Instant);
     studio.render();
 
     studio.apply(commands::rename(video_id(1), "c.mov"));
 
-    let (encoded, copied) = (studio.file_of_subclip(1), studio.file_of_subclip(2));
-    let changes = [studio.file("h264"), encoded, copied].map(|it| studio.catalog().changes_of(it));
+    let copied = studio.file_of_subclip(2);
+    let files = [studio.file("h264"), copied, studio.file("named")];
+    let changes = files.map(|file| studio.catalog().changes_of(file));
     assert_eq!(changes, [vec![], vec![], vec![Change::Name]]);
 }
 
