@@ -201,8 +201,8 @@ pub(crate) async fn download(
         if file.counts_as_original {
             access.check(catalog, Permission::DownloadOriginal, file.video)?;
         }
-        let video = catalog.video(file.video);
-        Ok::<_, Error>(video.ok_or_else(|| Error::proxy_not_found(id))?.stem())
+        let stem = catalog.video(file.video).map(|it| view::proxy_stem(it));
+        stem.ok_or_else(|| Error::proxy_not_found(id))
     })?;
     file.download(&api, caller, &stem, &headers).await
 }
@@ -225,9 +225,14 @@ pub(crate) async fn report(
     let video = video.ok_or_else(|| Error::proxy_not_found(id))?;
     let original = video.probe.as_deref();
 
+    // An image sequence is relinked by its pattern.
+    let original_name = match video.sequence() {
+        Some(_) => video.filename.clone(),
+        None => view::camera_name(&video),
+    };
     let pair = relink::Pair {
         original: original.ok_or_else(|| Error::video_not_probed(video.id))?,
-        original_name: &video.filename,
+        original_name: &original_name,
         proxy: &rendered,
         proxy_name: &proxy.filename,
     };
@@ -240,7 +245,7 @@ pub(crate) async fn report(
         proxy_id: id,
         editors: relink::editors(&rules),
         rules,
-        original: video.filename.clone(),
+        original: original_name,
         proxy: proxy.filename,
     }))
 }

@@ -33,7 +33,7 @@ pub(super) use card_safety::card;
 pub(super) use job::{WaitReasons, busy_cpus, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};
-pub(super) use proxy::{proxy, proxy_file_name, proxy_name};
+pub(super) use proxy::{camera_name, proxy, proxy_file_name, proxy_name, proxy_stem};
 pub(super) use review::{approvals, awaited, bin, comment, search, searches, strokes};
 pub(super) use sequence::{frame_number, sequence, shown_generation};
 pub(super) use span::owner;

@@ -4,6 +4,8 @@ use api_types as body;
 use api_types::editing::file::FileStatus;
 use catalog::Catalog;
 use catalog::editing::proxy::Proxy;
+use catalog::library::video::Video;
+use node_base::listing::frames::split;
 use protocol::file::{LutSource, Spec};
 use protocol::id::VideoId;
 
@@ -91,9 +93,27 @@ pub(super) fn overall_status(catalog: &Catalog, video: VideoId) -> Option<FileSt
 }
 
 /// The name under which an edit proxy or a review file is downloaded.
-pub(crate) fn proxy_file_name(video: &catalog::library::video::Video, proxy: &Proxy) -> String {
+pub(crate) fn proxy_file_name(video: &Video, proxy: &Proxy) -> String {
     let extension = format!(".{}", proxy.preset.codec.extension());
-    protocol::name::fitted(&video.stem(), &extension)
+    protocol::name::fitted(&proxy_stem(video), &extension)
+}
+
+/// The name of a video's proxies, without the extension.
+pub(crate) fn proxy_stem(video: &Video) -> String {
+    let name = camera_name(video);
+    let stem = name.rsplit_once('.').map_or(&*name, |(stem, _)| stem);
+    stem.to_owned()
+}
+
+/// The name of a video's original. Renaming a video doesn't rename its file on a card or on external
+/// storage.
+pub(crate) fn camera_name(video: &Video) -> String {
+    let on_card = video.slots.first().map(|slot| &slot.path);
+    let stored = on_card.or_else(|| video.in_place.as_ref().map(|file| &file.path));
+    match stored.filter(|_| video.sequence().is_none()) {
+        Some(path) => split(path).1.to_owned(),
+        None => video.plain_filename(),
+    }
 }
 
 /// The file name by which NLEs match a proxy: the original's name with the proxy's extension.

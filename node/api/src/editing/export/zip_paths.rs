@@ -16,7 +16,7 @@ use protocol::id::{CardId, VideoId};
 use protocol::name::{folded, portable};
 
 use super::paths::Link;
-use crate::view::proxy_name;
+use crate::view::{camera_name, proxy_name};
 
 /// The paths of proxies below a ZIP archive's folder `Proxies`. The default has none.
 #[derive(Debug, Default)]
@@ -52,10 +52,7 @@ impl ZipPaths {
             let slot = video.slots.first();
             cards.extend(slot.map(|slot| slot.card));
 
-            let name = match slot {
-                Some(slot) => proxy_name(file_name(&slot.path)),
-                None => proxy_name(&video.plain_filename()),
-            };
+            let name = proxy_name(&camera_name(video));
             if names.contains(&key(&name)) {
                 paths.add(&Link::new(catalog, video, &name, true));
             }

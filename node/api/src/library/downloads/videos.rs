@@ -16,7 +16,7 @@ use catalog::library::video::{self, Video};
 use media::archive::paths::distinct;
 use node_base::listing::frames::{join, split};
 use protocol::id::{CardId, VideoId};
-use protocol::name::{fitted, folded, portable, portable_name};
+use protocol::name::{folded, portable, portable_name};
 
 use super::request::{Content, RequestedFile, assign_paths};
 use crate::access::permissions::Access;
@@ -206,15 +206,9 @@ pub(super) fn original(catalog: &Catalog, video: &Video) -> RequestedFile {
 
 fn proxy_file(catalog: &Catalog, video: &Video, proxy: &Proxy) -> RequestedFile {
     let original = original(catalog, video);
-    let plain = video.plain_filename();
-    // Renaming a video doesn't rename its file on a card.
-    let (folder, name) = original
-        .card
-        .as_ref()
-        .map_or(("", &*plain), |_| split(&original.path));
-    let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-    let ending = format!(".{}", proxy.preset.codec.extension());
-    let path = join(folder, &fitted(stem, &ending));
+    let on_card = original.card.as_ref().map(|_| split(&original.path).0);
+    let name = view::proxy_file_name(video, proxy);
+    let path = join(on_card.unwrap_or_default(), &name);
 
     RequestedFile {
         name: path.clone(),

@@ -331,7 +331,9 @@ fn files(
         let proxies = catalog.proxies_of_video(video.id);
         let proxies = proxies.filter(|proxy| catalog.offers_proxy(&guest.review_link, proxy));
         files.extend(proxies.filter_map(|proxy| {
-            let name = view::proxy_file_name(video, proxy);
+            // Guests know a video only by its current name.
+            let extension = format!(".{}", proxy.preset.codec.extension());
+            let name = protocol::name::fitted(&video.stem(), &extension);
             rendered(Download::Proxy, proxy.id.to_string(), name, proxy.rendered)
         }));
     }

@@ -606,3 +606,27 @@ async fn a_marker_list_is_put_onto_a_video_once() {
         answer.check_problem(422, "bad_marker_list");
     }
 }
+
+#[tokio::test]
+async fn the_proxy_of_a_renamed_video_keeps_the_name_of_the_file_on_its_card() {
+    let node = Node::new().await;
+    let video = Box::pin(with_proxy(&node, 1, "A001/C1.MP4")).await;
+    let at = format!("/api/v1/videos/{video}");
+    node.json(Method::PATCH, &at, r#"{"filename":"Take 3.MP4"}"#)
+        .await;
+
+    let proxies: serde_json::Value = node.get(&format!("{at}/proxies")).await.json();
+    let proxy = &proxies["items"][0];
+    assert_eq!(proxy["filename"], "C1.mov");
+    assert_eq!(zip_paths(&node, &[video]).await, ["proxies/a001/c1.mov"]);
+
+    let at = format!("/api/v1/proxies/{}", proxy["id"].as_str().unwrap());
+    let download = node.get(&format!("{at}/download")).await;
+    assert!(
+        download
+            .header("content-disposition")
+            .contains("\"C1.mov\"")
+    );
+    let report: serde_json::Value = node.get(&format!("{at}/report")).await.json();
+    assert_eq!(report["original"], "C1.MP4");
+}
