@@ -170,7 +170,34 @@ impl Plan {
                 ));
             }
         }
+
+        self.warn_of_rivals(&request.existing);
         Ok(())
+    }
+
+    /// Warns of the client's files that have the same frames as a file of this pull, but other
+    /// inputs. They aren't replaced, because they can be from another preset that is still wanted.
+    fn warn_of_rivals(&mut self, existing: &[ExistingPullFile]) {
+        let mut by_video: BTreeMap<VideoId, Vec<&ExistingPullFile>> = BTreeMap::new();
+        for earlier in existing {
+            by_video.entry(earlier.video_id).or_default().push(earlier);
+        }
+
+        for file in &self.files {
+            for earlier in by_video.get(&file.video.id).into_iter().flatten() {
+                let (start, end) = (file.frames.start, file.frames.end);
+                let overlaps = earlier.in_frame < end && start < earlier.out_frame;
+                if overlaps
+                    && earlier.kind == file.kind()
+                    && earlier.fingerprint != file.fingerprint
+                {
+                    self.warnings.push(format!(
+                        "{:?} is outdated or has another preset, so this pull uses {:?} instead. An NLE can link to either, so remove the first from the folder before you conform.",
+                        earlier.path, file.path
+                    ));
+                }
+            }
+        }
     }
 }
 

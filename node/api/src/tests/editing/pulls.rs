@@ -400,6 +400,10 @@ async fn a_recut_gets_files_only_for_its_new_ranges() {
         .pull(&json!({"events": [events[0]], "existing": [existing]}))
         .await;
     assert_eq!(replaced.files[0].status, PullFileStatus::Queued);
+
+    let is_about_rival = |it: &String| it.starts_with("\"A001_01000000.mov\" is outdated");
+    assert!(replaced.warnings.iter().any(is_about_rival));
+    assert!(!recut.warnings.iter().any(is_about_rival));
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ mod folder;
 mod report;
 mod save;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use api_types::editing::pull::{NewPull, Pull};
 use base64::Engine as _;
@@ -17,7 +17,7 @@ use protocol::id::SubclipId;
 use super::timeline_import;
 use crate::client::Client;
 use crate::missing::{self, Missing};
-use crate::output::Folder;
+use crate::output::{self, Folder};
 use crate::{Error, Kind, Shared};
 use folder::{Contents, LAYOUT};
 use report::Report;
@@ -55,10 +55,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let root = args.output.as_path();
-    if root.as_os_str() == "-" || (root.exists() && !root.is_dir()) {
-        let message = format!("{} is not a folder", root.display());
-        return Err(Error::new(Kind::Usage, message).hint("pass a folder to --output"));
-    }
+    check_folder(root)?;
     let timeline = args.timeline.as_deref().map(timeline_import::read);
     let timeline = timeline.transpose()?;
     let client = Client::new(shared)?;
@@ -100,4 +97,35 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut missing = Missing::new(&report.bars, args.partial);
     report.finish(&pull, (!args.dry_run).then_some(root), &mut missing);
     missing.check("pull", "event")
+}
+
+fn check_folder(path: &Path) -> Result<(), Error> {
+    let is_zip = path
+        .extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case("zip"));
+    let problem = if is_zip && !output::is_folder(path) {
+        "names a ZIP archive, but the CLI saves a pull to a folder"
+    } else if path.as_os_str() == "-" || (path.exists() && !path.is_dir()) {
+        "is not a folder"
+    } else {
+        return Ok(());
+    };
+
+    let message = format!("{} {problem}", path.display());
+    Err(Error::new(Kind::Usage, message).hint("pass a folder to --output"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_folder_is_not_named_like_a_zip_archive() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("pull.ZIP");
+        assert_eq!(check_folder(&path).unwrap_err().kind(), Kind::Usage);
+
+        std::fs::create_dir(&path).unwrap();
+        check_folder(&path).unwrap();
+    }
 }
