@@ -301,13 +301,15 @@ impl Library {
         }
     }
 
-    /// Keeps the first offer if a spanned video and one of its files yield the same frames.
+    /// Keeps the first offer if one video yields the same frames under several names, such as those
+    /// of a spanned recording's files.
     fn drop_repeats(&self, placed: &mut Vec<(Evidence, Offer)>) {
         let mut seen = BTreeSet::new();
         placed.retain(|(_, Offer { index, frames, .. })| {
             let origin = &self.candidates[*index].origin;
             let is_spanned = origin.part.is_some() || origin.first_file_frames.is_some();
-            !is_spanned || seen.insert((&origin.video_id, frames.start, frames.end))
+            let is_identified = is_spanned || !origin.video_id.is_empty();
+            !is_identified || seen.insert((&origin.video_id, frames.start, frames.end))
         });
     }
 

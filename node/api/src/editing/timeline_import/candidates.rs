@@ -17,6 +17,7 @@ use media::interchange::Reel;
 use media::interchange::read::{Candidate, Cut, Library, NameFilter, Origin, PartStart};
 use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
+use protocol::name::is_same;
 use protocol::subclip::Clock;
 
 use crate::editing::error::EditError;
@@ -67,7 +68,8 @@ impl CandidateVideos {
         let filter = NameFilter::of(cuts);
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {
-            for part in parts(catalog, &filter, video) {
+            let renamed = by_camera_name(catalog, &filter, video);
+            for part in parts(catalog, &filter, video).into_iter().chain(renamed) {
                 ids.push((video.id, video.project));
                 candidates.push(part);
             }
@@ -89,6 +91,35 @@ impl CandidateVideos {
             library: Library::new(candidates, unprobed.into_iter()),
         }
     }
+}
+
+/// A renamed `video` under the name of its file on its card or on external storage, if the timeline
+/// has that name. Delivered proxies and the camera's own files keep it.
+fn by_camera_name(catalog: &Catalog, filter: &NameFilter, video: &Video) -> Option<Candidate> {
+    let on_card = video.slots.first().map(|slot| slot.path.as_str());
+    let path = on_card.or_else(|| Some(video.in_place.as_deref()?.path.as_str()))?;
+    let name = path.rsplit('/').next()?;
+    if video.sequence().is_some() || is_same(name, &video.filename) {
+        return None;
+    }
+
+    let unnamed = Reel::None {
+        filename: name.to_owned(),
+        namesake: String::new(),
+    };
+    if !filter.has_name(name) && !filter.has_reel(name, &unnamed, None) {
+        return None;
+    }
+
+    let renamed = candidate(catalog, video)?;
+    Some(Candidate {
+        filename: name.to_owned(),
+        reel: match renamed.reel {
+            Reel::None { .. } => unnamed,
+            reel @ Reel::OfFile(_) => reel,
+        },
+        ..renamed
+    })
 }
 
 /// The later files of a spanned `video` that the timeline names, as a file or as a reel.

@@ -40,6 +40,25 @@ impl Node {
 }
 
 #[tokio::test]
+async fn a_renamed_video_matches_by_its_name_on_the_card() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let slot = json!({"key": "A001/1", "name": "A001", "path": "Reel é.mov", "video": video});
+    node.json(Method::POST, "/api/v1/cards", &slot.to_string())
+        .await;
+    let path = format!("/api/v1/videos/{video}");
+    let renamed = node.json(Method::PATCH, &path, r#"{"filename":"other.mov"}"#);
+    assert_eq!(renamed.await.status, StatusCode::OK);
+
+    let import = node.import("?repeats=true", LIST).await;
+    assert_eq!(import.lines.len(), 2);
+    for line in &import.lines {
+        assert_eq!(line.matched, ImportMatch::Sure, "{line:?}");
+        assert_eq!(line.candidates[0].video_id, video);
+    }
+}
+
+#[tokio::test]
 async fn a_preview_matches_events_to_videos() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
