@@ -120,6 +120,7 @@ const EDITING = [
   `POST /imports/list?format=edl ${CUTS}`,
   `POST /imports/clips ${CUTS}`,
   `POST /grades/import ${GRADE}`,
+  'POST /videos/$graded/grade/estimate {"slope":[3,1,1],"offset":[0,0,0],"power":[1,1,1],"saturation":1}',
   'PUT /videos/$graded/grade {"slope":[2,1,1],"offset":[0,0,0],"power":[1,1,1],"saturation":1}',
   `POST /videos/$graded/grade/import ${GRADE}`,
   "GET /videos/$graded/grade/export",

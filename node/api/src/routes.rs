@@ -311,6 +311,7 @@ fn proxies() -> Vec<Route> {
         route!(preset::remove_lut, Admin, Keyed),
         route!(preset::rename_lut, Admin, Keyed),
         route!(grade::set_grade, On(Video, Permission::Edit), Keyed),
+        route!(grade::estimate_grade, On(Video, Permission::Edit), Safe),
         route!(grade::remove_grade, On(Video, Permission::Edit), Keyed),
         route!(grade::import_grade, On(Video, Permission::Edit), Keyed).body_limit(LIST_MAX_BYTES),
         route!(grade::export_grade, On(Video, Permission::Watch), Safe),

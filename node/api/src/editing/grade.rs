@@ -1,5 +1,6 @@
 //! Serves `/api/v1/videos/{id}/grade`: the ASC CDL of one video.
 
+use api_types::editing::file::Impact;
 use api_types::problem::Problem;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -17,6 +18,7 @@ use protocol::grade::Cdl;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
+use super::impact;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::immutable;
@@ -38,6 +40,24 @@ pub(crate) async fn set_grade(
 ) -> Result<Json<Option<Cdl>>, Error> {
     let grade = grade.checked().map_err(|error| unusable("grade", &error))?;
     set(&api, caller, video, grade).await.map(Json)
+}
+
+/// Count the rendered files that setting a grade would make outdated
+#[utoipa::path(post, path = "/api/v1/videos/{id}/grade/estimate", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = Cdl,
+    responses((status = 200, body = Impact), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn estimate_grade(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(grade): Json<Cdl>,
+) -> Result<Json<Impact>, Error> {
+    let grade = grade.checked().map_err(|error| unusable("grade", &error))?;
+    stem_and_grade(&api, video)?;
+
+    let grade = Some(grade).filter(|grade| *grade != Cdl::IDENTITY);
+    let command = SetGrade { video, grade }.into();
+    impact::of(&api, caller, vec![command]).await.map(Json)
 }
 
 /// Remove the grade of a video

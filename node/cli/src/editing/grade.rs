@@ -94,6 +94,8 @@ pub(crate) struct SetArgs {
     /// The saturation.
     #[arg(long, value_name = "NUMBER")]
     saturation: Option<Decimal>,
+    #[command(flatten)]
+    impact: impact::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
@@ -103,11 +105,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             let video = client.video(&video).await?;
             show(shared, &video, video.grade);
         }
-        Action::Set(args) => {
-            let video = client.video(&args.video).await?;
-            let grade = set(&client, &video, args).await?;
-            show(shared, &video, grade);
-        }
+        Action::Set(args) => Box::pin(set(shared, &client, args)).await?,
         Action::Import {
             files,
             project,
@@ -156,21 +154,30 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     Ok(())
 }
 
-async fn set(client: &Client, video: &Video, args: SetArgs) -> Result<Option<Cdl>, Error> {
+async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Error> {
+    let video = client.video(&args.video).await?;
     let path = format!("/videos/{}/grade", video.id);
-    if let Some(file) = &args.file {
-        let query: Vec<_> = args.name.into_iter().map(|name| ("name", name)).collect();
+    let grade = if let Some(file) = &args.file {
+        let mut query = vec![("dry_run", "true".to_owned())];
+        query.extend(args.name.map(|name| ("name", name)));
         let (path, bytes) = (format!("{path}/import"), read_file(file)?);
-        return client.post_file(&path, &query, bytes).await;
-    }
-    let current = video.grade.unwrap_or(Cdl::IDENTITY);
-    let grade = Cdl {
-        slope: args.slope.unwrap_or(current.slope),
-        offset: args.offset.unwrap_or(current.offset),
-        power: args.power.unwrap_or(current.power),
-        saturation: args.saturation.unwrap_or(current.saturation),
+        let parsed: Option<Cdl> = client.post_file(&path, &query, bytes).await?;
+        parsed.unwrap_or(Cdl::IDENTITY)
+    } else {
+        let current = video.grade.unwrap_or(Cdl::IDENTITY);
+        Cdl {
+            slope: args.slope.unwrap_or(current.slope),
+            offset: args.offset.unwrap_or(current.offset),
+            power: args.power.unwrap_or(current.power),
+            saturation: args.saturation.unwrap_or(current.saturation),
+        }
     };
-    client.send_json(Method::PUT, &path, &grade).await
+
+    if args.impact.announce(shared, client, &path, &grade).await? {
+        let saved = client.send_json(Method::PUT, &path, &grade).await?;
+        show(shared, &video, saved);
+    }
+    Ok(())
 }
 
 fn show(shared: &Shared, video: &Video, grade: Option<Cdl>) {

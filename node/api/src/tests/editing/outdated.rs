@@ -138,6 +138,8 @@ async fn a_proxy_is_queued_as_soon_as_its_grade_changes() {
     let shot = Box::pin(Shot::new()).await;
     let grade =
         json!({"slope": [2, 1, 1], "offset": [0, 0, 0], "power": [1, 1, 1], "saturation": 1});
+    let impact = shot.estimate("videos/$video/grade", grade.clone()).await;
+    assert_eq!(impact, [2, 1]);
     shot.send(Method::PUT, "videos/$video/grade", grade).await;
 
     let proxy: Proxy = shot.get(&shot.proxy).await.json();
