@@ -50,7 +50,7 @@ test(
       .press("Enter");
 
     await button(page, "Proxies").click();
-    await expectText(page.locator(".proxy"), "Outdated. The LUT has changed.");
+    await expect(page.locator(".proxy")).toHaveText([/The LUT has changed\..*Outdated/]);
     await button(page, "Update").click();
     await poll(() => api.list(`/videos/${videos.main.id}/proxies`)).toMatchObject([
       { status: "ready", outdated: false, lut_name: "s-log2" },

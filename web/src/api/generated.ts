@@ -13415,6 +13415,7 @@ export interface components {
       /** @description Valid until `renew_at`. Fetch the review link's content again to get a new URL. */
       hls_url?: string | null;
       id: components["schemas"]["VideoId"];
+      is_mp4_pending: boolean;
       /** @description The camera's log curve, as in `Video`; `null` for HDR. */
       log?: string | null;
       look?: null | components["schemas"]["Look"];

@@ -86,6 +86,7 @@ export function ReviewPage({ session, state, review, watermark }: ReviewPageProp
           )}
         </div>
         {film?.url && <Present leading={review.leading} together={together} />}
+        {video?.is_mp4_pending && <span className="hint">{W.mp4Pending}</span>}
         {video?.mp4_url && (
           <a className="button" href={video.mp4_url} download aria-label={download}>
             <Icon name="download" />

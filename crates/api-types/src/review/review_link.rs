@@ -422,6 +422,8 @@ pub struct ReviewVideo {
     pub files: Vec<ReviewFile>,
     /// The URL of an MP4 download, if the link allows it and the file is ready.
     pub mp4_url: Option<String>,
+    /// Whether the link offers an MP4 file with the video's LUT or grade that is still being rendered.
+    pub is_mp4_pending: bool,
     /// Set for a string-out or a restricted subclip. `id` is then its ID instead of a video's, and
     /// all frames count from its start.
     pub timeline: Option<ReviewTimeline>,

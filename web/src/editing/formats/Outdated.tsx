@@ -14,7 +14,7 @@ export function Outdated({ file, onUpdate }: OutdatedProps) {
   const reasons: Record<string, string> = OUTPUT.changedInputs;
   return (
     <span className="warn">
-      {OUTPUT.outdated} {file.changed_inputs.map((input) => reasons[input] ?? reasons.source).join(" ")}{" "}
+      {file.changed_inputs.map((input) => reasons[input] ?? reasons.source).join(" ")}{" "}
       {onUpdate && (
         <button className="link" type="button" onClick={onUpdate}>
           {OUTPUT.update}

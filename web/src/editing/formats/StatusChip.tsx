@@ -4,6 +4,7 @@ import type { Clip, ClipStatus } from "../../api/types";
 import { percent } from "../../lib/format";
 import type { IconName } from "../../ui/Icon";
 import { Chip, type Tone, UNKNOWN_STYLE } from "../../ui/StateChip";
+import { OUTPUT } from "./strings";
 
 const STYLES: Record<ClipStatus, [Tone, IconName]> = {
   virtual: ["idle", "film"],
@@ -14,11 +15,18 @@ const STYLES: Record<ClipStatus, [Tone, IconName]> = {
 };
 
 interface StatusChipProps {
-  file: Pick<Clip, "status" | "progress_permille">;
+  file: Pick<Clip, "status" | "progress_permille" | "outdated">;
   names: Partial<Record<ClipStatus, string>>;
 }
 
-export function StatusChip({ file: { status, progress_permille }, names }: StatusChipProps) {
+export function StatusChip({ file: { status, progress_permille, outdated }, names }: StatusChipProps) {
+  if (outdated && status === "ready")
+    return (
+      <Chip tone="warn" icon="alert">
+        {OUTPUT.outdated}
+      </Chip>
+    );
+
   const [tone, icon] = STYLES[status] ?? UNKNOWN_STYLE;
   return (
     <Chip tone={tone} icon={icon}>

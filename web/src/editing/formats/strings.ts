@@ -18,7 +18,7 @@ export const OUTPUT = texts("OUTPUT", {
   videos: (number: number) => count(number, "video"),
   source: (format: string) => `Original: ${format}`,
   file: "Rendered file",
-  outdated: "Outdated.",
+  outdated: "Outdated",
   changedInputs: {
     source: "Its source has changed.",
     timecode: "The timecode or reel has changed.",

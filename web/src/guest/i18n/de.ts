@@ -139,6 +139,7 @@ export default {
   originalUnavailable:
     "Das Original kann gerade nicht heruntergeladen werden. Bitten Sie den Absender, es bereitzustellen.",
   downloadAudio: "Audio herunterladen (MP4)",
+  mp4Pending: "MP4 wird vorbereitet…",
   downloadMp4: "MP4 herunterladen",
   preparing: "Dieses Video wird vorbereitet…",
   notPrepared: "Dieses Video ist nicht verfügbar. Wenden Sie sich an den Absender.",

@@ -143,6 +143,7 @@ export const en = {
   watermarkHint: "Enter your name to watch. It will be shown over the video as a watermark.",
   originalUnavailable: "The original can’t be downloaded at the moment. Ask the sender to make it available.",
   downloadAudio: "Download audio (MP4)",
+  mp4Pending: "Preparing the MP4…",
   downloadMp4: "Download MP4",
   preparing: "Preparing this video…",
   notPrepared: "This video isn’t available. Contact the sender.",

@@ -146,6 +146,7 @@ export default {
   originalUnavailable:
     "L’original ne peut pas être téléchargé pour le moment. Demandez à l’expéditeur de le rendre disponible.",
   downloadAudio: "Télécharger l’audio (MP4)",
+  mp4Pending: "Préparation du MP4…",
   downloadMp4: "Télécharger le MP4",
   preparing: "Préparation de la vidéo…",
   notPrepared: "Cette vidéo n’est pas disponible. Contactez l’expéditeur.",

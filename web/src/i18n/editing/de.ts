@@ -298,7 +298,7 @@ export default {
     videos,
     source: (format) => `Original: ${format}`,
     file: "Gerenderte Datei",
-    outdated: "Veraltet.",
+    outdated: "Veraltet",
     changedInputs: {
       source: "Die Quelle hat sich geändert.",
       timecode: "Der Timecode oder der Reel-Name hat sich geändert.",

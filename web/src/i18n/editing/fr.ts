@@ -279,7 +279,7 @@ export default {
     videos,
     source: (format) => `Original : ${format}`,
     file: "Fichier rendu",
-    outdated: "Obsolète.",
+    outdated: "Obsolète",
     changedInputs: {
       source: "La source a changé.",
       timecode: "Le timecode ou le nom de bobine a changé.",

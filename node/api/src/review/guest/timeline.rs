@@ -129,6 +129,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         comments,
         approvals: view::approvals(catalog, guest, id),
         files: Vec::new(),
+        is_mp4_pending: false,
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),
         timeline: Some(body::ReviewTimeline {
             is_stringout,

@@ -7,6 +7,7 @@ use api_types::library::video::Thumbnail;
 use api_types::review::review_link as body;
 use catalog::Catalog;
 use catalog::access::caller::AuthorId;
+use catalog::editing::stringout::render::RenderState;
 use catalog::library::video::Video;
 use catalog::review::approval::Reviewer;
 use catalog::review::comment::Comment;
@@ -123,8 +124,7 @@ fn video(
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
         None => peaks_url(catalog, id, generation),
     };
-    let offers_mp4 =
-        guest.review_link.options.offers_mp4 && subclip.is_none() && has_mp4(catalog, video);
+    let offers_mp4 = guest.review_link.options.offers_mp4 && subclip.is_none();
     Some(body::ReviewVideo {
         id,
         filename: video.filename.clone(),
@@ -163,7 +163,8 @@ fn video(
             .collect(),
         approvals: subclip.map_or_else(|| approvals(catalog, guest, id), |_| Vec::new()),
         files: files(catalog, guest, video, subclip.map(|subclip| subclip.id)),
-        mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
+        mp4_url: (offers_mp4 && has_mp4(catalog, video)).then(|| guest.mp4_url(id)),
+        is_mp4_pending: offers_mp4 && is_mp4_pending(catalog, id),
         timeline: None,
         transcripts_revision: crate::transcript::revision(catalog, [id]),
     })
@@ -175,6 +176,13 @@ fn has_mp4(catalog: &Catalog, video: &Video) -> bool {
         return timeline.is_some_and(|it| catalog.rendered(&it).is_some());
     }
     video.published.is_some() && video.probe.as_ref().is_some_and(|probe| !probe.is_still())
+}
+
+fn is_mp4_pending(catalog: &Catalog, video: VideoId) -> bool {
+    let timeline = catalog
+        .mp4_timeline(video)
+        .and_then(|id| catalog.timeline(id));
+    timeline.is_some_and(|it| matches!(catalog.render_state(&it), RenderState::Incomplete { .. }))
 }
 
 fn has_audio(catalog: &Catalog, id: GenerationId) -> bool {

@@ -353,6 +353,7 @@ async fn a_guests_mp4_has_the_lut_of_the_player() {
     let path = format!("/api/v1/videos/{video}/look");
     node.json(Method::PUT, &path, r#"{"look":"s-log3"}"#).await;
     assert_eq!(guest.review().await.videos[0].mp4_url, None);
+    assert!(guest.review().await.videos[0].is_mp4_pending);
     guest.get(&mp4).await.check_problem(409, "mp4_unavailable");
 
     let offered = |all: &Catalog| all.offered_mp4_timelines(all.at()).next();
@@ -364,6 +365,7 @@ async fn a_guests_mp4_has_the_lut_of_the_player() {
         Box::pin(cmaf::render(&node, video, |_, _| true)).await;
     }
     assert!(guest.review().await.videos[0].mp4_url.is_some());
+    assert!(!guest.review().await.videos[0].is_mp4_pending);
     let graded = guest.get(&mp4).await;
     assert_eq!(graded.status, 200);
     assert_ne!(graded.header("etag"), flat.header("etag"));
