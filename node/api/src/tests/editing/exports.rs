@@ -615,7 +615,7 @@ async fn the_proxy_of_a_renamed_video_keeps_the_name_of_the_file_on_its_card() {
     node.json(Method::PATCH, &at, r#"{"filename":"Take 3.MP4"}"#)
         .await;
 
-    let proxies: serde_json::Value = node.get(&format!("{at}/proxies")).await.json();
+    let proxies: Value = node.get(&format!("{at}/proxies")).await.json();
     let proxy = &proxies["items"][0];
     assert_eq!(proxy["filename"], "C1.mov");
     assert_eq!(zip_paths(&node, &[video]).await, ["proxies/a001/c1.mov"]);
@@ -627,6 +627,6 @@ async fn the_proxy_of_a_renamed_video_keeps_the_name_of_the_file_on_its_card() {
             .header("content-disposition")
             .contains("\"C1.mov\"")
     );
-    let report: serde_json::Value = node.get(&format!("{at}/report")).await.json();
+    let report: Value = node.get(&format!("{at}/report")).await.json();
     assert_eq!(report["original"], "C1.MP4");
 }
