@@ -69,7 +69,10 @@ fn a_card_and_a_shot_are_imported_after_a_rollback() {
     );
     eventually("the labels and the revision are written", || {
         let blobs = data.join("blobs");
-        (count_labels(&blobs) == 4 && blobs.join("revision.json").exists()).then_some(())
+        let file = fs::read(blobs.join("revision.json")).ok()?;
+        let file: serde_json::Value = serde_json::from_slice(&file).ok()?;
+        // The node's start writes a revision too, which the saved catalogue also reaches.
+        (count_labels(&blobs) == 4 && file["revision"].as_u64()? >= 3).then_some(())
     });
 
     cluster.machines[0].kill();
