@@ -104,9 +104,10 @@ async function compare(source, original, files, first) {
   const facts = ({ path, reel, start, format, hashes, tracks }) => ({
     container: parse(path).ext,
     // A copy of a source without a reel gets one from its name.
-    reel: source === SOURCES.webm ? "" : reel,
+    reel: before.reel ? reel : "",
     start,
-    format,
+    // 0.4.0 made up the colour tags of an untagged source.
+    format: source === SOURCES.webm ? { ...format, color_primaries: "", color_space: "", color_transfer: "" } : format,
     frames: hashes.length,
     channels: tracks.map(({ channels }) => channels),
   });
