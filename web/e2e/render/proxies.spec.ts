@@ -41,7 +41,8 @@ test(
     await button(page, "Proxies").click();
     await chooseFromMenu(page, "Create proxy", /^H\.264 MP4/);
     await expect(page.locator(".proxy[data-status=ready]")).toBeVisible();
-    await press(page, "Escape");
+    await button(page, "Proxies").click();
+    await expect(page.locator(".proxy")).toHaveCount(0);
 
     await button(page, "Choose LUT").press("Enter");
     await page.getByRole("menuitemradio", { name: /S-Log2/ }).press("Enter");
@@ -63,7 +64,6 @@ test(
     await expect(page.locator(".proxy")).toHaveCount(0);
     await chooseFromMenu(page, "Create proxy", /^H\.264 MP4/);
     await expect(page.locator(".proxy")).toHaveCount(1);
-    await press(page, "Escape");
 
     await button(page, "Download").click();
     await expect(page.getByRole("link", { name: /^MP4 with LUT/ })).toHaveAttribute("href", /\/proxies\//);
