@@ -88,8 +88,9 @@ async function pull(node, subclip) {
 /** The PSNR of `file` from its frame `skipped`, against the input `reference` from its frame `first`. */
 async function psnr({ path, format }, skipped, reference, first) {
   const from = (frame) => `trim=start_frame=${frame},settb=1,setpts=N`;
-  const scale = `scale=${format.width}:${format.height}:flags=lanczos+accurate_rnd,format=${format.pix_fmt}`;
-  const graph = `[0:v]${from(skipped)}[a];[1:v]${from(first)},${scale}[b];[a][b]psnr=shortest=1`;
+  const pixels = `format=${format.pix_fmt}`;
+  const scale = `scale=${format.width}:${format.height}:flags=lanczos+accurate_rnd,${pixels}`;
+  const graph = `[0:v]${from(skipped)},${pixels}[a];[1:v]${from(first)},${scale}[b];[a][b]psnr=shortest=1`;
 
   const { stderr } = await run("ffmpeg", ["-i", path, ...reference, "-lavfi", graph, "-an", "-f", "null", "-"]);
   return Number(stderr.match(/average:(\S+)/)[1].replace("inf", "Infinity"));
@@ -127,7 +128,9 @@ async function compare(source, original, files, first) {
   assert.ok(is >= was - TOLERANCE_DB, result);
 
   if (was < CONVERTED_MIN_DB) {
-    const between = await psnr(after, 0, ["-i", before.path], 0);
+    // Some of 0.4.0's matrix conversions clipped colours outside the gamut, so agreeing in RGB is enough.
+    const views = [after, { ...after, format: { ...after.format, pix_fmt: "gbrp" } }];
+    const between = Math.max(...(await Promise.all(views.map((view) => psnr(view, 0, ["-i", before.path], 0)))));
     assert.ok(between >= CONVERTED_MIN_DB, `${result}, and ${between.toFixed(2)} dB between them`);
   }
   return result;
@@ -168,3 +171,4 @@ for (const source of sources) {
 }
 
 assert.deepEqual(failures, []);
+await Promise.all(nodes.map((node) => node.stop()));
