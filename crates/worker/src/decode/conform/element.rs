@@ -27,8 +27,9 @@ pub(crate) fn element(video: &VideoTrack) -> Element {
         weaves: can_have_field_images(video),
     };
 
-    // Unlike `identity`, this accepts caps that the next element doesn't.
-    retag(raw_video()).on_build(move |element| install(element, settings))
+    // Without a frame rate, `videoconvert` would repack any format as YUV, even RGB.
+    let rate = raw_video().with("framerate", video.frame_rate);
+    retag(rate).on_build(move |element| install(element, settings))
 }
 
 /// What the probe found.

@@ -41,7 +41,7 @@ const ENCODERS: &[(&str, &str, &str)] = &[
     ("png", "mov", "rgb48be gray16be"),
     ("prores_ks", "mov", ""),
     ("qtrle", "mov", ""),
-    ("r10k", "mov", ""),
+    ("r10k", "mov", "gbrp10le"),
     ("r210", "mov", ""),
     ("rpza", "mov", ""),
     ("smc", "mov", "pal8"),
