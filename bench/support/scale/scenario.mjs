@@ -13,17 +13,13 @@ const GRADE = `<ColorCorrectionCollection><ColorCorrection id="graded"><SatNode>
   </ColorCorrection></ColorCorrectionCollection>`;
 const EDL = `TITLE: Cut\nFCM: NON-DROP FRAME\n\n001  AX V C 00:00:00:00 00:00:00:10 01:00:00:00 01:00:00:10
 * FROM CLIP NAME: video.mp4\n`;
-const LUT =
-  "# $name\nLUT_3D_SIZE 2\n0 0 0\n1 0 0\n0 1 0\n1 1 0\n0 0 1\n1 0 1\n0 1 1\n1 1 1\n";
+const LUT = "# $name\nLUT_3D_SIZE 2\n0 0 0\n1 0 0\n0 1 0\n1 1 0\n0 0 1\n1 0 1\n0 1 1\n1 1 1\n";
 const CUTS = '{"cuts":[{"video_id":"$unshared","in_frame":1,"out_frame":9}]}';
-const POLICY =
-  '{"name":"$name","archive":"vault","project":"$project","older_than_ms":31536000000}';
+const POLICY = '{"name":"$name","archive":"vault","project":"$project","older_than_ms":31536000000}';
 const LISTING = `{"project":"$project","options":{"detect":"all"},
   "listing":{"name":"$name","files":[{"path":"C0001.MP4","size_bytes":2000}]}}`;
-const BLAKE3_OF_ABC =
-  "6437b3ac38465133ffb63b75273a8db548c558465d79db03fd359c6cd5bd9d85";
-const PIXEL_PNG =
-  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
+const BLAKE3_OF_ABC = "6437b3ac38465133ffb63b75273a8db548c558465d79db03fd359c6cd5bd9d85";
+const PIXEL_PNG = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 const BATCH = JSON.stringify({
   project: "$project",
   card: { id: "$card", key: "$cardKey", name: "$name", files: 2 },
@@ -68,14 +64,9 @@ const INGEST = [
   'POST /sequences {"folder":"$name","pattern":"shot.####.png","project":"$project0"} => newSequence=video',
   'PUT /videos/$newSequence/sequence {"frame_rate":{"num":25,"den":1}}',
   'POST /videos/$newSequence/source-folders {"folder":"/renders/$name"}',
-  ...[
-    "frames",
-    "frames/1",
-    "frames/1/image",
-    "replaced-frames",
-    "sequence/status",
-    "source-folders",
-  ].map((path) => `GET /videos/$sequence/${path}`),
+  ...["frames", "frames/1", "frames/1/image", "replaced-frames", "sequence/status", "source-folders"].map(
+    (path) => `GET /videos/$sequence/${path}`,
+  ),
   "GET /jobs?video=$newVideo => job=items.0.id",
   'POST /jobs/$job/priority {"priority":"high"}',
   "POST /jobs/$job/cancel",
@@ -176,38 +167,10 @@ const GUEST = [
 
 /** Lists whose cost depends on the query or on the user's projects. */
 const LISTS = [
-  ...[
-    "/videos",
-    "/facets",
-    "/cards",
-    "/shares",
-    "/inbox",
-    "/trail",
-    "/jobs",
-    "/projects",
-  ],
-  ...[
-    "/shares?page_size=10",
-    "/inbox?approvals=true",
-    "/trail?video=$video",
-    "/trail?project=$project0",
-  ],
-  ...[
-    "q=C0001",
-    "q=harbour",
-    "q=unshared",
-    "sort=filename",
-    "sort=-size",
-    "status=ready",
-    "bin=$sharedBin",
-  ]
-    .concat(
-      "project=$project0",
-      "waits_for=me",
-      "review=waiting",
-      "field=batch%3DA0000",
-      "original=at_risk",
-    )
+  ...["/videos", "/facets", "/cards", "/shares", "/inbox", "/trail", "/jobs", "/projects"],
+  ...["/shares?page_size=10", "/inbox?approvals=true", "/trail?video=$video", "/trail?project=$project0"],
+  ...["q=C0001", "q=harbour", "q=unshared", "sort=filename", "sort=-size", "status=ready", "bin=$sharedBin"]
+    .concat("project=$project0", "waits_for=me", "review=waiting", "field=batch%3DA0000", "original=at_risk")
     .map((query) => `/videos?${query}`),
 ].flatMap((path) => [`GET ${path}`, `editor: GET ${path}`]);
 
@@ -222,10 +185,7 @@ const throughTrash = (path, trashPath) => [
 export const AFTER = [
   ...throughTrash("/markers/$marker", "/trash/comments/$marker"),
   ...throughTrash("/clips/$newClip", "/trash/clips/$newClip"),
-  ...throughTrash(
-    "/stringouts/$newStringout",
-    "/trash/stringouts/$newStringout",
-  ),
+  ...throughTrash("/stringouts/$newStringout", "/trash/stringouts/$newStringout"),
   "DELETE /videos/$graded/grade",
   "editor: DELETE /videos/$graded",
   "GET /trash/$graded/thumbnail",
@@ -250,13 +210,7 @@ export async function before(library, send) {
   };
   const linkOf = (url) => url?.split("/r/")[1];
 
-  await sendAll(
-    "GET /healthz",
-    "GET /readyz",
-    "GET /metrics",
-    ...LISTS,
-    ...ACCESS,
-  );
+  await sendAll("GET /healthz", "GET /readyz", "GET /metrics", ...LISTS, ...ACCESS);
   await signIn(client, send);
   await upload(library, send);
   await sendAll(...INGEST, ...LIBRARY, ...EDITING, ...REVIEW);
@@ -273,9 +227,7 @@ export async function before(library, send) {
     headers: { authorization: `Bearer ${variables.admin}` },
   });
 
-  variables.playlist = (
-    await client.must("POST /videos/$video/grant")
-  ).hls_url.split("/hls/")[1];
+  variables.playlist = (await client.must("POST /videos/$video/grant")).hls_url.split("/hls/")[1];
   await send("GET /hls/$playlist");
   for (const path of ["/archive", "/archive.zip"]) {
     await send(`POST ${path}`, {
@@ -284,24 +236,14 @@ export async function before(library, send) {
   }
   // The node doesn't deliver to its own machine, but it lists the failed attempt.
   const deliveries = "GET /webhooks/$webhook/deliveries => delivery=items.0.id";
-  await eventually(
-    async () => (await client.send(deliveries)).json?.items?.length,
-    5,
-  );
+  await eventually(async () => (await client.send(deliveries)).json?.items?.length, 5);
 }
 
 async function signIn(client, send) {
   const { node, variables } = client;
-  variables.member = await choosePassword(
-    node.url + variables.invitation,
-    PASSWORD,
-  );
+  variables.member = await choosePassword(node.url + variables.invitation, PASSWORD);
   await send("member: GET /me/sessions => session=items.0.id");
-  variables.member = cookieOf(
-    await send(
-      `guest: POST /session {"name":"$name","password":"${PASSWORD}"}`,
-    ),
-  );
+  variables.member = cookieOf(await send(`guest: POST /session {"name":"$name","password":"${PASSWORD}"}`));
   await send("member: DELETE /me/sessions/$session");
   await send('member: PATCH /me {"full_name":"Ana Lee"}');
   await send("member: DELETE /session");
@@ -320,10 +262,7 @@ async function upload(library, send) {
   const create = async (length) => {
     const { headers } = uploadRequest("new.mp4", length);
     headers["upload-metadata"] += `,project ${btoa(variables.project)}`;
-    variables.upload = (await send("POST /uploads", { headers })).headers
-      .get("location")
-      ?.split("/")
-      .at(-1);
+    variables.upload = (await send("POST /uploads", { headers })).headers.get("location")?.split("/").at(-1);
   };
 
   await create(body.length);
@@ -335,16 +274,12 @@ async function upload(library, send) {
     headers: { ...tus, "upload-offset": "0" },
     body,
   });
-  await library.client.must(
-    "GET /videos?project=$project => newVideo=items.0.id",
-  );
+  await library.client.must("GET /videos?project=$project => newVideo=items.0.id");
 
   const other = library.uniqueVideo(`${variables.name} in chunks`);
   await create(other.length);
   await send("PUT /uploads/$upload/chunks/0", { headers: tus, body: other });
-  await library.client.must(
-    "GET /videos?project=$project => chunked=items.0.id",
-  );
+  await library.client.must("GET /videos?project=$project => chunked=items.0.id");
   await send("GET /uploads/$upload");
   await send("DELETE /videos/$chunked");
   await send("DELETE /trash/$chunked");
