@@ -35,8 +35,8 @@ const NEW_WARNINGS = [
   /^colour$/,
 ];
 
-/** The presets of the recorded proxies that have a LUT. The upgrade to format level 7 marks those as outdated. */
-const PRESETS_WITH_LUT = new Set(["review", "cutting", "subtitled"]);
+/** The presets of the recorded proxies that can have a LUT. The upgrade to format level 7 marks those as outdated. */
+const PRESETS_WITH_LUT = new Set(["h264", "review", "client", "screener", "cutting", "subtitled"]);
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {

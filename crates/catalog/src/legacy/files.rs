@@ -219,10 +219,11 @@ impl Catalog {
     /// again.
     fn may_differ(&self, file: &Generation, video: &Video, spec: &Spec) -> bool {
         let preset = spec.preset();
+        // A video without a LUT may have had one when the file was rendered.
         let follows_lut = preset.is_some_and(|it| it.colour_transform);
         let is_wrong = spec.keeps_metadata
             || spec.lut.is_some()
-            || (follows_lut && self.colour_transform(video).is_some())
+            || follows_lut
             || preset.is_some_and(|it| it.codec == EditCodec::DnxhrHqx);
 
         // Proxies followed their grade and their audio, but the files of subclips didn't.

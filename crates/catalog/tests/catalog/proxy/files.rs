@@ -407,6 +407,17 @@ fn the_upgrade_renders_nothing_and_marks_the_files_that_may_be_wrong() {
     }
 }
 
+#[test]
+fn the_upgrade_marks_a_file_that_may_have_a_removed_lut() {
+    let mut studio = Studio::at_level(FormatLevel::new(6));
+    studio.add_proxy(1, "h264");
+    studio.render();
+
+    studio.apply(commands::raise_level(FormatLevel::new(7)));
+    let changes = studio.catalog().changes_of(studio.file("h264"));
+    assert_eq!(changes, [Change::EarlierRelease]);
+}
+
 /// What a user has set. The property test derives each file's inputs from this, and not from the
 /// catalogue.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
