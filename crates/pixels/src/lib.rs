@@ -17,3 +17,4 @@ pub mod colour;
 pub mod shot_match;
 pub mod signature;
 pub mod stage;
+mod vector;

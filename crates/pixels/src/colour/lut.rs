@@ -4,82 +4,115 @@ use std::fmt;
 use std::hint::select_unpredictable;
 use std::sync::Arc;
 
+use fearless_simd::prelude::*;
+use fearless_simd::{f32x8, i16x16, i32x8, u32x8};
+
 use super::math::{CHUNK, Planes, Rgb, clamp, float, max, min, round, split};
+use crate::vector;
+
+/// The sum of a pixel's weights. They are stored negated, so that this fits into a signed word.
+const WEIGHT_TOTAL: u32 = 1 << 15;
+/// The number of edges that start at a point: one along each axis, and the cell's diagonal.
+const EDGES: u32 = 4;
+const DIAGONAL: u32 = EDGES - 1;
 
 /// A table for values from 0 to 1. Input beyond them is clipped. Clones share the table.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Lut {
     size: u32,
-    /// Red and green in one word, and blue in the other, so that a point is read at once.
-    points: Arc<[[u32; 2]]>,
+    /// An edge has the values at both of its ends for each channel, as signed words. A tetrahedron
+    /// is the diagonal and one other edge, so a pixel needs only two reads.
+    edges: Arc<Vec<[[u8; 4]; 4]>>,
 }
 
 impl Lut {
     /// `table` has red, green and blue for each of `size`³ points, and red varies fastest. Returns
     /// `None` if it has another length, or if there is no cell.
     pub fn new(size: u8, table: &[u16]) -> Option<Self> {
-        let points = table.as_chunks::<3>().0.iter();
-        (size >= 2 && table.len() == 3 * usize::from(size).pow(3)).then(|| Self {
+        let (side, points) = (usize::from(size), table.as_chunks::<3>().0);
+        let strides = [1, side, side * side, 1 + side + side * side];
+        let edge = |index: usize, stride: usize| {
+            // Edges that leave the table are never read.
+            let (start, end) = (
+                points[index],
+                points[(index + stride).min(points.len() - 1)],
+            );
+            let ends = |at: usize| pair(start[at].into(), end[at].into()) ^ 0x8000_8000;
+            [ends(0), ends(1), ends(2), 0].map(u32::to_le_bytes)
+        };
+        let edges = (0..points.len()).flat_map(|index| strides.map(|stride| edge(index, stride)));
+        (size >= 2 && table.len() == 3 * side.pow(3)).then(|| Self {
             size: size.into(),
-            points: points.map(|rgb| pack(rgb.map(u32::from))).collect(),
+            edges: Arc::new(edges.collect()),
         })
     }
 
     /// Tabulates `function` at 65 points on each axis. With 33, saturated colours are visibly off
     /// after a change of gamut.
+    #[expect(clippy::cast_possible_truncation, reason = "the values are clamped")]
     pub fn from_fn(function: &dyn Fn(Rgb) -> Rgb) -> Self {
         const SIZE: u32 = 65;
 
         let point = |index: u32| {
             let rgb = [1, SIZE, SIZE * SIZE].map(|it| float(index / it % SIZE) / float(SIZE - 1));
-            pack(function(rgb).map(|value| round(clamp(value, 0.0, 1.0) * 65535.0)))
+            function(rgb).map(|value| round(clamp(value, 0.0, 1.0) * 65535.0) as u16)
         };
-        Self {
-            size: SIZE,
-            points: (0..SIZE.pow(3)).map(point).collect(),
-        }
+        let table: Vec<_> = (0..SIZE.pow(3)).flat_map(point).collect();
+        Self::new(SIZE as u8, &table).expect("the table has every point")
     }
 
     #[inline(always)]
-    pub(super) fn apply(&self, planes: &mut Planes) {
-        let strides = [1, self.size, self.size * self.size];
-        let diagonal = strides[0] + strides[1] + strides[2];
-        let cells = float(self.size - 1);
-
-        // Wrapping arithmetic vectorises in builds with overflow checks too.
-        let mut origins = [0; CHUNK];
-        for (plane, stride) in planes.iter_mut().zip(strides) {
-            for (value, origin) in plane.iter_mut().zip(&mut origins) {
-                let (cell, fraction) = split(clamp(*value, 0.0, 1.0) * cells, cells);
-                *origin = cell.wrapping_mul(stride).wrapping_add(*origin);
-                *value = fraction;
-            }
+    pub(super) fn apply<S: Simd>(&self, simd: S, planes: &mut Planes) {
+        let (mut indices, mut weights) = ([[0; CHUNK]; 2], [[0; CHUNK]; 2]);
+        for at in 0..CHUNK {
+            let found = self.locate([planes[0][at], planes[1][at], planes[2][at]]);
+            [indices[0][at], indices[1][at]] = found.0;
+            [weights[0][at], weights[1][at]] = found.1;
         }
-        let tetrahedra = Tetrahedra::new(planes, strides);
 
-        let mut corners = [[[0; 2]; CHUNK]; 4];
-        let [first, second] = &tetrahedra.offsets;
-        let offsets = [&[0; CHUNK], first, second, &[diagonal; CHUNK]];
-        for (corner, offsets) in corners.iter_mut().zip(offsets) {
-            let mut indices = origins;
-            for (index, offset) in indices.iter_mut().zip(offsets) {
-                *index = index.wrapping_add(*offset);
-            }
-            // Only this loop takes one pixel at a time. The compiler unrolls it.
-            for (points, indices) in corner.chunks_exact_mut(8).zip(indices.chunks_exact(8)) {
-                for (point, index) in points.iter_mut().zip(indices) {
-                    *point = self.points[*index as usize];
+        let edges = self.edges.as_slice();
+        for start in (0..CHUNK).step_by(8) {
+            // This value removes the bias of the signed values.
+            let mut sums = [i32x8::splat(simd, 1 << 30); 3];
+            for (indices, weights) in indices.iter().zip(&weights) {
+                let weights: i16x16<S> = u32x8::from_slice(simd, &weights[start..][..8]).bitcast();
+                let channels = gather(simd, edges, &indices[start..][..8]);
+                for (sum, ends) in sums.iter_mut().zip(channels) {
+                    *sum -= weights.pairwise_dot_product(ends.bitcast::<i16x16<S>>());
                 }
             }
-        }
 
-        for at in 0..CHUNK {
-            for (channel, plane) in planes.iter_mut().enumerate() {
-                let value = |corner: usize| unpack(corners[corner][at], channel);
-                let values = [value(0), value(1), value(2), value(3)];
-                plane[at] = tetrahedra.get(at).blend(values) * (1.0 / 65535.0);
+            for (plane, sum) in planes.iter_mut().zip(sums) {
+                let values = sum.to_float::<f32x8<S>>() * (65535.0 * float(WEIGHT_TOTAL)).recip();
+                values.store_slice(&mut plane[start..][..8]);
             }
         }
+    }
+
+    /// The two edges of a pixel's tetrahedron: the index of each, and the weights of its ends.
+    /// Wrapping arithmetic vectorises in builds with overflow checks too.
+    #[inline(always)]
+    fn locate(&self, mut pixel: Rgb) -> ([u32; 2], [u32; 2]) {
+        let strides = [EDGES, EDGES * self.size, EDGES * self.size * self.size];
+        let cells = float(self.size - 1);
+        let mut origin = 0;
+        for (value, stride) in pixel.iter_mut().zip(strides) {
+            let (cell, fraction) = split(clamp(*value, 0.0, 1.0) * cells, cells);
+            (origin, *value) = (cell.wrapping_mul(stride).wrapping_add(origin), fraction);
+        }
+
+        // The low bits of each stride name its axis.
+        let found = Tetrahedron::new(pixel, [strides[0], strides[1] + 1, strides[2] + 2]);
+        let [first, second] = found.offsets;
+        let edge = (first / EDGES * EDGES) | (second.wrapping_sub(first) % EDGES);
+
+        let [high, middle, low] = found.fractions.map(|it| round(it * float(WEIGHT_TOTAL)));
+        let outer = pair(high.wrapping_sub(WEIGHT_TOTAL), low.wrapping_neg());
+        let inner = pair(middle.wrapping_sub(high), low.wrapping_sub(middle));
+        (
+            [origin | DIAGONAL, origin.wrapping_add(edge)],
+            [outer, inner],
+        )
     }
 }
 
@@ -89,13 +122,30 @@ impl fmt::Debug for Lut {
     }
 }
 
-const fn pack([red, green, blue]: [u32; 3]) -> [u32; 2] {
-    [red | green << 16, blue]
+#[inline(always)]
+const fn pair(start: u32, end: u32) -> u32 {
+    start & 0xffff | end << 16
 }
 
+/// Reads the edges at eight `indices`, and transposes them to one vector for each channel.
 #[inline(always)]
-fn unpack([red_green, blue]: [u32; 2], channel: usize) -> f32 {
-    float([red_green & 0xffff, red_green >> 16, blue][channel])
+fn gather<S: Simd>(simd: S, edges: &[[[u8; 4]; 4]], indices: &[u32]) -> [u32x8<S>; 4] {
+    let mut rows = [u32x8::splat(simd, 0); 4];
+    for (at, row) in rows.iter_mut().enumerate() {
+        let (low, high) = (
+            &edges[indices[at] as usize],
+            &edges[indices[at + 4] as usize],
+        );
+        *row = vector::halves(simd, low.as_flattened(), high.as_flattened()).bitcast();
+    }
+
+    for _ in 0..2 {
+        let input = rows;
+        for (at, row) in rows.iter_mut().enumerate() {
+            *row = vector::zip(input[at / 2], input[at / 2 + 2], at % 2);
+        }
+    }
+    rows
 }
 
 /// For each pixel of a chunk, the tetrahedron that contains it in a cell of a 3D table.
@@ -161,13 +211,10 @@ impl Tetrahedron {
     pub fn interpolate(self, diagonal: u32, entry: impl Fn(u32) -> [f32; 4]) -> [f32; 4] {
         let (origin, end) = (entry(0), entry(diagonal));
         let (first, second) = (entry(self.offsets[0]), entry(self.offsets[1]));
-        std::array::from_fn(|at| self.blend([origin[at], first[at], second[at], end[at]]))
-    }
-
-    /// Interpolates one channel between its values at the corners.
-    #[inline(always)]
-    fn blend(self, [origin, first, second, end]: [f32; 4]) -> f32 {
         let [high, middle, low] = self.fractions;
-        origin + high * (first - origin) + middle * (second - first) + low * (end - second)
+        std::array::from_fn(|at| {
+            let [origin, first, second, end] = [origin[at], first[at], second[at], end[at]];
+            origin + high * (first - origin) + middle * (second - first) + low * (end - second)
+        })
     }
 }

@@ -3,7 +3,7 @@
 mod lut;
 pub mod math;
 
-use fearless_simd::{Level, dispatch};
+use fearless_simd::{Level, Simd, dispatch};
 
 pub use self::lut::{Lut, Tetrahedra, Tetrahedron};
 use self::math::{CHUNK, Planes, Rgb};
@@ -41,7 +41,7 @@ pub struct Grade {
 
 /// Applies `steps` to a chunk of pixels.
 pub fn apply(steps: &[Step], planes: &mut Planes) {
-    dispatch!(Level::new(), _ => apply_inline(steps, planes));
+    dispatch!(Level::new(), simd => apply_inline(simd, steps, planes));
 }
 
 /// Like [`apply`], for a single pixel.
@@ -53,12 +53,12 @@ pub fn apply_to_pixel(steps: &[Step], pixel: Rgb) -> Rgb {
 
 /// Like [`apply`], with the instructions that the caller has chosen.
 #[inline(always)]
-pub(crate) fn apply_inline(steps: &[Step], planes: &mut Planes) {
+pub(crate) fn apply_inline<S: Simd>(simd: S, steps: &[Step], planes: &mut Planes) {
     for step in steps {
         match step {
             Step::Matrix(rows) => multiply(*rows, planes),
             Step::Grade(grade) => grade.apply(planes),
-            Step::Lut(lut) => lut.apply(planes),
+            Step::Lut(lut) => lut.apply(simd, planes),
         }
     }
 }

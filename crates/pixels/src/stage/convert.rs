@@ -1,14 +1,17 @@
 //! Changes the colours of scaled 4:4:4 rows, and subsamples the result.
 
-use fearless_simd::{Level, dispatch};
+use fearless_simd::prelude::*;
+use fearless_simd::{Level, dispatch, f32x16, i32x16};
 
 use super::description::{Description, Layout, Model, Plane};
 use super::filter::{Axis, Field};
-use super::line::{self, BLOCK, Cache, LINE_BITS, Levels, Word};
+use super::line::{BLOCK, Cache, LINE_BITS, Levels, Word};
 use super::resample::{Grid, Resampler};
 use super::source::Source;
 use crate::colour::math::{self, CHUNK};
 use crate::colour::{self, Step};
+
+type Matrix = [[f32; 4]; 3];
 
 const _: () = assert!(BLOCK == CHUNK, "lines have whole chunks");
 
@@ -17,8 +20,9 @@ const _: () = assert!(BLOCK == CHUNK, "lines have whole chunks");
 pub(super) struct Converter {
     level: Level,
     sources: [Source; 3],
-    /// From the input's codes to the output's.
+    /// From the input's codes to the output's R′G′B′, and from that to its codes.
     steps: Vec<Step>,
+    encoding: Matrix,
     /// Each row has three converted lines of `line_words`.
     cache: Cache,
     line_words: usize,
@@ -60,17 +64,18 @@ impl Converter {
             Resampler::new(&from, &to, level)
         });
 
+        let (mut decoding, mut steps) = (decoding(input), &*description.colour);
+        while let [Step::Matrix(next), rest @ ..] = steps {
+            (decoding, steps) = (product(*next, decoding), rest);
+        }
+
         let line_words = pixels[0].count.next_multiple_of(BLOCK);
         Some(Self {
             level,
             sources,
-            steps: [
-                &[decoding(input)],
-                &*description.colour,
-                &[encoding(output)],
-            ]
-            .concat(),
-            cache: Cache::new(resamplers[1].rows_max(), 3 * line_words),
+            steps: [&[Step::Matrix(decoding)], steps].concat(),
+            encoding: encoding(output),
+            cache: Cache::new(resamplers[1].rows_max, 3 * line_words),
             line_words,
             resamplers,
         })
@@ -87,7 +92,7 @@ impl Converter {
         resampler.select(row, |row| {
             let start = self.cache.load(row, |lines| {
                 let rows = self.sources.each_mut().map(|source| source.row(row, input));
-                dispatch!(self.level, _ => convert(&self.steps, rows, lines));
+                dispatch!(self.level, simd => convert(simd, &self.steps, self.encoding, rows, lines));
             });
             start + index * self.line_words * size_of::<Word>()
         });
@@ -97,7 +102,7 @@ impl Converter {
 
 /// Writes one line for each of `rows` into `lines`.
 #[inline(always)]
-fn convert(steps: &[Step], rows: [&[Word]; 3], lines: &mut [Word]) {
+fn convert<S: Simd>(simd: S, steps: &[Step], last: Matrix, rows: [&[Word]; 3], lines: &mut [Word]) {
     let lines = lines.as_chunks_mut::<CHUNK>().0;
     let chunks = lines.len() / 3;
     let mut planes = [[0.0; CHUNK]; 3];
@@ -108,14 +113,29 @@ fn convert(steps: &[Step], rows: [&[Word]; 3], lines: &mut [Word]) {
             }
         }
 
-        colour::apply_inline(steps, &mut planes);
+        colour::apply_inline(simd, steps, &mut planes);
 
-        for (index, plane) in planes.iter().enumerate() {
-            for (word, value) in lines[index * chunks + chunk].iter_mut().zip(plane) {
-                *word = line::round(*value);
+        for (index, [a, b, c, offset]) in last.into_iter().enumerate() {
+            let outputs = lines[index * chunks + chunk].chunks_exact_mut(16);
+            for (output, at) in outputs.zip((0..).step_by(16)) {
+                let read = |plane: usize| f32x16::from_slice(simd, &planes[plane][at..][..16]);
+                // Processors convert larger values differently.
+                let codes = (read(0) * a + read(1) * b + read(2) * c + (offset + 0.5)).min(32767.0);
+                let (left, right) = codes.to_int::<i32x16<S>>().split();
+                let bytes = left.saturating_narrow(right).to_bytes();
+                bytes.store_slice(output.as_flattened_mut());
             }
         }
     }
+}
+
+/// The matrix that applies `first`, and then `second`.
+fn product(second: Matrix, first: Matrix) -> Matrix {
+    second.map(|[a, b, c, offset]| {
+        let mut row = [0, 1, 2, 3].map(|at| a * first[0][at] + b * first[1][at] + c * first[2][at]);
+        row[3] += offset;
+        row
+    })
 }
 
 const fn kr_kb(layout: &Layout) -> Option<(f64, f64)> {
@@ -126,22 +146,22 @@ const fn kr_kb(layout: &Layout) -> Option<(f64, f64)> {
 }
 
 /// Converts the codes of `layout` to R′G′B′ (ITU-T H.273, 8.3).
-fn decoding(layout: &Layout) -> Step {
+fn decoding(layout: &Layout) -> Matrix {
     let levels = [0, 1, 2].map(|index| Levels::of(layout, index));
-    Step::Matrix(matrices(layout)[0].map(|row| {
+    matrices(layout)[0].map(|row| {
         let [a, b, c] = [0, 1, 2].map(|index| row[index] / levels[index].span);
         let offset = a * levels[0].zero + b * levels[1].zero + c * levels[2].zero;
         [a, b, c, -offset].map(math::narrow)
-    }))
+    })
 }
 
 /// The inverse of [`decoding`].
-fn encoding(layout: &Layout) -> Step {
-    Step::Matrix([0, 1, 2].map(|index| {
+fn encoding(layout: &Layout) -> Matrix {
+    [0, 1, 2].map(|index| {
         let Levels { zero, span } = Levels::of(layout, index);
         let [a, b, c] = matrices(layout)[1][index].map(|weight| weight * span);
         [a, b, c, zero].map(math::narrow)
-    }))
+    })
 }
 
 /// The matrices from the components of `layout` to R′G′B′, and back.

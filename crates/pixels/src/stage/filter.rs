@@ -94,8 +94,9 @@ impl Axis {
 /// For each output sample, the weights of consecutive input samples.
 #[derive(Debug, Clone)]
 pub(super) struct Filters {
+    /// The first sample of each filter, counted from `taps` samples before the input.
     pub(super) starts: Vec<usize>,
-    /// The number of weights of each filter. Those beyond the input are zero.
+    /// The number of weights of each filter. Those outside the input are zero.
     pub(super) taps: usize,
     weights: Vec<i16>,
 }
@@ -104,7 +105,7 @@ impl Filters {
     /// Filters whose weights add up to exactly `total`, so that a uniform image stays uniform.
     pub(super) fn new(from: &Axis, to: &Axis, total: i32) -> Self {
         let (zoom, stretch) = (from.extent / to.extent, stretch(from, to));
-        let (reach, taps) = (REACH * stretch, Self::taps(from, to).min(from.count));
+        let (reach, taps) = (REACH * stretch, Self::taps(from, to));
         let mut filters = Self {
             starts: Vec::with_capacity(to.count),
             taps,
@@ -118,19 +119,20 @@ impl Filters {
             let first = (centre - reach).floor() + 1.0;
             // Beyond the edges, the outermost sample is repeated.
             let sample = |tap: usize| ((first + tap as f64) as usize).min(from.count - 1);
-            filters.starts.push(sample(0));
+            let start = ((first + taps as f64) as usize).clamp(1, from.count - 1 + taps);
+            filters.starts.push(start);
 
             exact.clear();
             exact.resize(taps, 0.0);
-            for tap in 0..Self::taps(from, to) {
-                exact[sample(tap) - sample(0)] += cubic((first + tap as f64 - centre) / stretch);
+            for tap in 0..taps {
+                exact[sample(tap) + taps - start] += cubic((first + tap as f64 - centre) / stretch);
             }
             quantise(&exact, total, weights);
         }
         filters
     }
 
-    /// The number of weights of each filter, if the input is long enough.
+    /// The number of weights of each filter.
     pub(super) fn taps(from: &Axis, to: &Axis) -> usize {
         (2.0 * REACH * stretch(from, to)).ceil() as usize
     }
@@ -139,7 +141,8 @@ impl Filters {
     pub(super) fn get(&self, index: usize) -> impl Iterator<Item = (usize, i16)> {
         let weights = self.weights[index * self.taps..][..self.taps].iter();
         let taps = (self.starts[index]..).zip(weights.copied());
-        taps.filter(|(_, weight)| *weight != 0)
+        let taps = taps.filter(|(_, weight)| *weight != 0);
+        taps.map(|(sample, weight)| (sample - self.taps, weight))
     }
 
     /// Whether each output sample is the input sample with the same index.

@@ -21,7 +21,6 @@ mod sink;
 mod source;
 #[cfg(test)]
 mod tests;
-mod vector;
 
 use std::fmt;
 

@@ -4,12 +4,12 @@
 //! multiply two neighbouring taps at once, and round only their exact sums.
 
 use fearless_simd::prelude::*;
-use fearless_simd::{Level, dispatch};
+use fearless_simd::{Level, dispatch, i16x16, i16x32, i32x8, u8x32, u8x64};
 
 use super::columns::Columns;
 use super::filter::{Axis, Filters, WEIGHT_BITS};
 use super::line::{self, BLOCK, LINE_BITS, Levels, Word};
-use super::vector::{self, unrolled};
+use crate::vector::{self, VECTOR_BYTES, unrolled};
 
 /// Fractional bits of the weights of [`Sum::Bytes`], as in HEVC's interpolation filters.
 const BYTE_WEIGHT_BITS: u8 = LINE_BITS - 8;
@@ -29,6 +29,8 @@ pub(super) struct Grid {
 pub(super) struct Resampler {
     level: Level,
     rows: Filters,
+    /// The most input rows that one output row needs.
+    pub(super) rows_max: usize,
     sum: Sum,
     /// The position and the weight of each input row of the current output row.
     taps: Vec<(usize, i16)>,
@@ -70,17 +72,13 @@ impl Resampler {
         Self {
             level,
             rows: Filters::new(from_rows, to_rows, total),
+            rows_max: Filters::taps(from_rows, to_rows).min(from_rows.count),
             sum,
             taps: Vec::new(),
             line: line::new(columns.as_ref().map_or(width, Columns::line_words)),
             width,
             columns,
         }
-    }
-
-    /// The most input rows that one output row needs.
-    pub(super) const fn rows_max(&self) -> usize {
-        self.rows.taps
     }
 
     /// Selects the output row `row`. `locate` returns the position of an input row in bytes.
@@ -97,15 +95,20 @@ impl Resampler {
     /// Computes the selected row from `input`. The result is padded to whole blocks.
     pub(super) fn run(&mut self, input: &[u8]) -> &[Word] {
         let (level, taps) = (self.level, self.taps.as_chunks().0);
+        let weights = || self.taps.iter().map(|(_, weight)| *weight);
+        let is_symmetric = || taps.len() % 2 == 0 && weights().eq(weights().rev());
         let lead = self.columns.as_ref().map_or(0, |columns| columns.lead);
         let line = &mut self.line[lead..][..self.width];
         match self.sum {
             Sum::Bytes => dispatch!(level, simd => sum_bytes(simd, input, taps, line)),
             Sum::Words { depth: 8, bias } => {
-                dispatch!(level, simd => sum_words::<_, 1>(simd, input, taps, bias, 8, line));
+                dispatch!(level, simd => sum_words::<_, 1, 1>(simd, input, taps, bias, 8, line));
+            }
+            Sum::Words { depth, bias } if depth < LINE_BITS && is_symmetric() => {
+                dispatch!(level, simd => sum_words::<_, 2, 2>(simd, input, taps, bias, depth, line));
             }
             Sum::Words { depth, bias } => {
-                dispatch!(level, simd => sum_words::<_, 2>(simd, input, taps, bias, depth, line));
+                dispatch!(level, simd => sum_words::<_, 2, 1>(simd, input, taps, bias, depth, line));
             }
         }
 
@@ -121,30 +124,35 @@ type Taps = [[(usize, i16); 2]];
 
 #[inline(always)]
 fn sum_bytes<S: Simd>(simd: S, input: &[u8], taps: &Taps, line: &mut [Word]) {
-    let width = line.len();
+    let (width, last) = (line.len(), taps[taps.len() - 1][1].0);
     unrolled!(
-        pairs = for [(upper, first), (lower, second)] in taps => {
-            let weights = S::i16s::splat(simd, second << 8 | first & 0xff);
+        pairs = for pair in taps.len() => {
+            let [(upper, first), (lower, second)] = taps[pair];
+            let weights = i16x16::splat(simd, second << 8 | first & 0xff);
             (&input[upper..][..width], &input[lower..][..width], weights.bitcast())
         },
-        for start in blocks::<S>(width) {
-            prefetch::<S, 1>(simd, input, taps, pairs.len(), start, width);
+        for start in vector::blocks(width) {
+            prefetch(simd, input, last + width, start, pairs.len().div_ceil(2));
 
-            let mut sums = [S::i16s::splat(simd, 0); 2];
-            for (upper, lower, weights) in pairs {
-                let upper: S::u8s = vector::load(simd, upper, start);
-                let (left, right) = upper.interleave(vector::load::<S, S::u8s>(simd, lower, start));
-                sums[0] += vector::multiply_pairs(simd, left, *weights);
-                sums[1] += vector::multiply_pairs(simd, right, *weights);
+            let mut sums = [i16x16::splat(simd, 0); 2];
+            for (upper, lower, weights) in &*pairs {
+                let upper: u8x32<S> = vector::load(simd, upper, start);
+                let lower = vector::load(simd, lower, start);
+                for (part, sum) in sums.iter_mut().enumerate() {
+                    *sum += vector::multiply_pairs(vector::zip(upper, lower, part), *weights);
+                }
             }
-            store::<S>(sums, &mut line[start..]);
+
+            let (left, right) = (sums[0].split(), sums[1].split());
+            store(left.0.combine(right.0), left.1.combine(right.1), &mut line[start..]);
         }
     );
 }
 
-/// Samples have `BYTES` bytes.
+/// Samples have `BYTES` bytes. A symmetric filter has two `SIDES`, whose rows are added first. That
+/// halves the multiplications.
 #[inline(always)]
-fn sum_words<S: Simd, const BYTES: usize>(
+fn sum_words<S: Simd, const BYTES: usize, const SIDES: usize>(
     simd: S,
     input: &[u8],
     taps: &Taps,
@@ -153,79 +161,65 @@ fn sum_words<S: Simd, const BYTES: usize>(
     line: &mut [Word],
 ) {
     let (width, shift) = (line.len(), u32::from(depth));
-    let row = |start: usize| &input[start..][..width * BYTES];
+    let row = |tap: usize| &input[taps.as_flattened()[tap].0..][..width * BYTES];
+    let (count, last) = (2 * taps.len(), taps[taps.len() - 1][1].0);
     unrolled!(
-        pairs = for [(upper, first), (lower, second)] in taps => {
+        pairs = for pair in taps.len() / SIDES => {
+            let [(_, first), (_, second)] = taps[pair];
             let weights = i32::from(second) << 16 | i32::from(first.cast_unsigned());
-            (row(upper), row(lower), S::i32s::splat(simd, weights).bitcast::<S::i16s>())
+            let rows = [2 * pair, 2 * pair + 1].map(|tap| [row(tap), row(count - 1 - tap)]);
+            (rows, i32x8::splat(simd, weights).bitcast::<i16x16<S>>())
         },
-        for start in blocks::<S>(width) {
-            prefetch::<S, BYTES>(simd, input, taps, pairs.len(), start, width);
+        for start in vector::blocks(width) {
+            let rows = (pairs.len() * SIDES).div_ceil(2);
+            prefetch(simd, input, last + width * BYTES, start, rows * BYTES);
 
-            let mut sums = [S::i32s::splat(simd, bias); 4];
-            for (upper, lower, weights) in pairs {
-                let upper = words::<S, BYTES>(simd, upper, start);
-                let lower = words::<S, BYTES>(simd, lower, start);
+            let mut sums = [i32x8::splat(simd, bias); 4];
+            for ([upper, lower], weights) in &*pairs {
+                let upper = words::<S, BYTES>(simd, &upper[..SIDES], start);
+                let lower = words::<S, BYTES>(simd, &lower[..SIDES], start);
                 for (index, sum) in sums.iter_mut().enumerate() {
-                    let samples = vector::zip(simd, upper[index / 2], lower[index / 2], index % 2);
+                    let samples = vector::zip(upper[index / 2], lower[index / 2], index % 2);
                     *sum += samples.pairwise_dot_product(*weights);
                 }
             }
 
-            let left = vector::unzip(simd, sums[0] >> shift, sums[1] >> shift);
-            let right = vector::unzip(simd, sums[2] >> shift, sums[3] >> shift);
-            store::<S>([left, right], &mut line[start..]);
+            let left = vector::unzip(sums[0] >> shift, sums[1] >> shift);
+            let right = vector::unzip(sums[2] >> shift, sums[3] >> shift);
+            store(left, right, &mut line[start..]);
         }
     );
 }
 
-/// The starts of the blocks of two vectors that cover a line. The last overlaps the one before it.
+/// Asks for the share of the rows at `next` that belongs to the block at `start`. They have `bytes`
+/// for each column, because a filter moves on by a quarter of its taps.
 #[inline(always)]
-fn blocks<S: Simd>(width: usize) -> impl Iterator<Item = usize> {
-    let block = 2 * S::i16s::LEN;
-    let last = width.checked_sub(block).expect("a line has a whole block");
-    (0..width.div_ceil(block)).map(move |number| last.min(number * block))
-}
-
-/// Asks for a block's share of the next rows. A filter moves on by a quarter of its taps.
-#[inline(always)]
-fn prefetch<S: Simd, const BYTES: usize>(
-    simd: S,
-    input: &[u8],
-    taps: &Taps,
-    pairs: usize,
-    start: usize,
-    width: usize,
-) {
+fn prefetch<S: Simd>(simd: S, input: &[u8], next: usize, start: usize, bytes: usize) {
     const CACHE_LINE_BYTES: usize = 64;
 
-    let rows = pairs.div_ceil(2);
-    let start = taps[pairs - 1][1].0 + (width + start * rows) * BYTES;
-    for line in 0..(S::u8s::LEN * rows * BYTES).div_ceil(CACHE_LINE_BYTES) {
-        vector::prefetch(simd, input, start + line * CACHE_LINE_BYTES);
+    for line in 0..(VECTOR_BYTES * bytes).div_ceil(CACHE_LINE_BYTES) {
+        vector::prefetch(simd, input, next + start * bytes + line * CACHE_LINE_BYTES);
     }
 }
 
-/// Reads a block of samples.
+/// Adds a block of samples of each of `rows`.
 #[inline(always)]
-fn words<S: Simd, const BYTES: usize>(simd: S, row: &[u8], start: usize) -> [S::i16s; 2] {
-    let bytes = &row[start * BYTES..(start + S::u8s::LEN) * BYTES];
-    if BYTES == 1 {
-        let (left, right) = S::u8s::from_slice(simd, bytes).widen();
-        [left.bitcast(), right.bitcast()]
-    } else {
-        [
-            vector::load(simd, bytes, 0),
-            vector::load(simd, bytes, S::u8s::LEN),
-        ]
+fn words<S: Simd, const BYTES: usize>(simd: S, rows: &[&[u8]], start: usize) -> [i16x16<S>; 2] {
+    let mut sum = i16x32::splat(simd, 0);
+    for row in rows {
+        let bytes = &row[start * BYTES..(start + VECTOR_BYTES) * BYTES];
+        sum += if BYTES == 1 {
+            let (left, right) = u8x32::from_slice(simd, bytes).widen();
+            left.combine(right).cast_signed()
+        } else {
+            u8x64::from_slice(simd, bytes).bitcast()
+        };
     }
+    sum.split().into()
 }
 
 #[inline(always)]
-fn store<S: Simd>(block: [S::i16s; 2], line: &mut [Word]) {
-    let (left, right) = line[..S::u8s::LEN]
-        .as_flattened_mut()
-        .split_at_mut(S::u8s::LEN);
-    block[0].to_bytes().store_slice(left);
-    block[1].to_bytes().store_slice(right);
+fn store<S: Simd>(left: i16x16<S>, right: i16x16<S>, line: &mut [Word]) {
+    let block = line[..VECTOR_BYTES].as_flattened_mut();
+    left.combine(right).to_bytes().store_slice(block);
 }

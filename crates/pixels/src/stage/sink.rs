@@ -3,13 +3,13 @@
 use std::ops::Range;
 
 use fearless_simd::prelude::*;
-use fearless_simd::{Level, dispatch};
+use fearless_simd::{Level, dispatch, i16x32, u8x64};
 
 use super::description::{ALPHA, Component, Description, Layout};
 use super::filter::{Axis, Field};
-use super::line::{self, BLOCK, LINE_BITS, Levels, Word};
-use super::vector;
+use super::line::{self, LINE_BITS, Levels, Word};
 use crate::colour::math;
+use crate::vector::{self, VECTOR_BYTES};
 
 /// Thresholds of a 2×2 ordered (Bayer) dither, in eighths. It keeps the levels of 10 bits in 8.
 const BAYER: [[i16; 2]; 2] = [[1, 5], [7, 3]];
@@ -67,27 +67,23 @@ impl Sink {
     /// Writes `line`, which is the image's row number `row`, to `output`, which is a row of the plane.
     pub(super) fn write(&mut self, line: &[Word], row: usize, output: &mut [u8]) {
         let Range { start, end } = self.columns;
-        let (bytes, rounding) = (self.layout.bytes(), self.rounding[row % 2]);
+        let (layout, rounding) = (&self.layout, self.rounding[row % 2]);
+        let (bytes, count) = (layout.bytes(), end - start);
 
-        // Whole blocks of a planar row need no copy.
-        let is_planar = self.component.step == bytes;
-        let direct = if is_planar {
-            (end - start) / BLOCK * BLOCK
-        } else {
-            0
-        };
-        let (first, rest) = line.split_at(direct);
+        // A planar row needs no copy. Its last block must start in an even column, like the dither.
+        let is_direct = self.component.step == bytes && count >= VECTOR_BYTES && count % 2 == 0;
         let place = &mut output[self.component.offset + start * self.component.step..];
-        for (line, samples) in [(first, place), (rest, &mut self.samples)] {
-            dispatch!(self.level, simd => quantise(simd, line, rounding, &self.layout, samples));
-        }
+        let (line, samples) = if is_direct {
+            (&line[..count], place)
+        } else {
+            (&line[..self.samples.len() / 2], &mut *self.samples)
+        };
+        dispatch!(self.level, simd => quantise(simd, line, rounding, layout, samples));
 
         self.store(&self.blank[..start * bytes], 0, output);
-        self.store(
-            &self.samples[..(end - start - direct) * bytes],
-            start + direct,
-            output,
-        );
+        if !is_direct {
+            self.store(&self.samples[..count * bytes], start, output);
+        }
         self.store(&self.blank[end * bytes..], end, output);
     }
 
@@ -115,28 +111,22 @@ fn quantise<S: Simd>(
     layout: &Layout,
     samples: &mut [u8],
 ) {
-    let bytes = S::u8s::LEN;
-    let rounding = S::i16s::from_fn(simd, |column| rounding[column % 2]);
+    let rounding = i16x32::from_fn(simd, |column| rounding[column % 2]);
     let (surplus, shift) = (u32::from(LINE_BITS - layout.depth), u32::from(layout.shift));
     let max = (1 << layout.depth) - 1;
 
-    let outputs = samples.chunks_exact_mut(layout.bytes() * bytes);
-    for (input, output) in line.as_flattened().chunks_exact(2 * bytes).zip(outputs) {
-        let mut words = [S::u16s::splat(simd, 0); 2];
-        for (words, input) in words.iter_mut().zip(input.chunks_exact(bytes)) {
-            let exact: S::i16s = vector::load(simd, input, 0);
-            *words = (exact.saturating_add(rounding) >> surplus)
-                .max(0)
-                .min(max)
-                .bitcast();
-        }
-
+    for start in vector::blocks(line.len()) {
+        let input = line[start..start + VECTOR_BYTES].as_flattened();
+        let exact: i16x32<S> = u8x64::from_slice(simd, input).bitcast();
+        let words = (exact.saturating_add(rounding) >> surplus).clamp(0, max);
+        let output = &mut samples[start * layout.bytes()..];
         if layout.depth == 8 {
-            words[0].relaxed_narrow(words[1]).store_slice(output);
+            let (left, right) = words.cast_unsigned().split();
+            let bytes = left.relaxed_narrow(right);
+            bytes.store_slice(&mut output[..VECTOR_BYTES]);
         } else {
-            for (words, output) in words.into_iter().zip(output.chunks_exact_mut(bytes)) {
-                (words << shift).to_bytes().store_slice(output);
-            }
+            let bytes = (words << shift).to_bytes();
+            bytes.store_slice(&mut output[..input.len()]);
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Reads one component of the input: cropped, in the output's orientation, and with alpha applied.
 
-use fearless_simd::{Level, Simd, dispatch};
+use fearless_simd::{Level, Simd, dispatch, i16x16};
 
 use super::description::{ALPHA, Alpha, Component, Description, Layout, Plane};
 use super::filter::{Axis, Field};
 use super::line::{self, BLOCK, Cache, LINE_BITS, Levels, Word};
 use super::resample::{Grid, Resampler};
-use super::vector;
 use crate::colour::math;
+use crate::vector;
 
 /// Gives the scaled rows of a component.
 #[derive(Debug, Clone)]
@@ -48,7 +48,7 @@ impl Source {
             level,
             view,
             matte,
-            cache: (!is_direct).then(|| Cache::new(resampler.rows_max(), row_words)),
+            cache: (!is_direct).then(|| Cache::new(resampler.rows_max, row_words)),
             resampler,
         })
     }
@@ -204,7 +204,7 @@ impl Strip {
                 None => copy[..bytes.len()].copy_from_slice(bytes),
             }
         }
-        vector::deal::<S, S::i16s>(simd, &mut self.words, &mut self.spare, Self::WORDS);
+        vector::deal::<S, i16x16<S>>(simd, &mut self.words, &mut self.spare, Self::WORDS);
     }
 }
 

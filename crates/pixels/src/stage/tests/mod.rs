@@ -100,12 +100,15 @@ proptest! {
         for (channel, found) in found.into_iter().enumerate() {
             let value = |point: usize| f64::from(table[3 * point + channel]);
             let mut point = cells.iter().rev().fold(0, |sum, cell| sum * size + *cell as usize);
-            let mut expected = value(point);
+            let (mut expected, mut tolerance) = (value(point), 0.1);
             for (fraction, stride) in axes {
-                expected += fraction * (value(point + stride) - value(point));
+                let change = value(point + stride) - value(point);
+                expected += fraction * change;
+                // A fraction is rounded to 15 bits.
+                tolerance += change.abs() / 65536.0;
                 point += stride;
             }
-            prop_assert!((f64::from(found) * 65535.0 - expected).abs() < 0.1);
+            prop_assert!((f64::from(found) * 65535.0 - expected).abs() < tolerance);
         }
     }
 
