@@ -108,6 +108,12 @@ impl Component {
     const fn at(&self, x: usize, y: usize) -> usize {
         (y >> self.shift.1) * self.stride + (x >> self.shift.0) * self.step + self.offset
     }
+
+    /// Like [`Self::at`], only for the first of the pixels that share a sample.
+    fn first_at(&self, (x, y): (usize, usize)) -> Option<usize> {
+        let is_first = x.trailing_zeros() >= self.shift.0 && y.trailing_zeros() >= self.shift.1;
+        is_first.then(|| self.at(x, y))
+    }
 }
 
 /// A frame with 8 or 10 bits per sample. Only one with 10 bits can have an alpha plane.
@@ -157,37 +163,30 @@ impl Canvas<'_> {
         let view = self.viewport;
         let column = |x: usize| (x.min(view.width) * view.columns).div_ceil(view.width);
         let columns = column(rect.x)..column(rect.x + rect.width);
-        let columns: Vec<_> = columns
-            .map(|column| (column, column * view.width / view.columns - rect.x))
-            .collect();
-        for y in rect.y..(rect.y + rect.height).min(view.height) {
-            for &(column, x) in &columns {
-                let (colour, alpha) = pixel(x, y - rect.y);
-                if alpha > 0 {
-                    self.blend(view.locate(column, y), colour, alpha.into());
-                }
-            }
-        }
-    }
+        let rows = rect.y..(rect.y + rect.height).min(view.height);
 
-    fn blend(&mut self, (x, y): (usize, usize), colour: Yuv, alpha: u32) {
-        let mix = |old: u32, new: u32| (old * (255 - alpha) + new * alpha + 127) / 255;
-        let [luma, cb, cr] =
-            colour.map(|sample| u32::from(sample) << if self.is_10_bit { 2 } else { 0 });
-        for (component, new) in self.components.iter().zip([luma, cb, cr, OPAQUE]) {
-            // Blend each chroma sample once, with the first of the pixels that share it.
-            if x.trailing_zeros() < component.shift.0 || y.trailing_zeros() < component.shift.1 {
-                return;
-            }
+        // A column decides one coordinate of the stored frame, and a row decides the other.
+        let is_turned = view.area.rotation % 180 == 90;
+        let only = |(x, y), is_x: bool| if is_x { (x, 0) } else { (0, y) };
+        for (index, component) in self.components.iter().enumerate() {
+            let place = |column| {
+                let at = component.first_at(only(view.locate(column, 0), !is_turned))?;
+                let x = column * view.width / view.columns - rect.x;
+                Some((at - component.offset, x))
+            };
+            let places: Vec<_> = columns.clone().filter_map(place).collect();
 
-            let bytes = self.planes[component.plane].get_mut(component.at(x, y)..);
-            match bytes.unwrap_or_default() {
-                [low, high, ..] if self.is_10_bit => {
-                    let mixed = mix(u16::from_le_bytes([*low, *high]).into(), new);
-                    [*low, *high, ..] = mixed.to_le_bytes();
+            for y in rows.clone() {
+                let start = component.first_at(only(view.locate(0, y), is_turned));
+                let Some(row) = start.and_then(|at| self.planes[component.plane].get_mut(at..))
+                else {
+                    continue;
+                };
+                for &(at, x) in &places {
+                    let (colour, alpha) = pixel(x, y - rect.y);
+                    let (sample, bytes) = (colour.get(index), row.get_mut(at..));
+                    blend(bytes, sample.copied(), alpha.into(), self.is_10_bit);
                 }
-                [byte, ..] => *byte = mix((*byte).into(), new).to_le_bytes()[0],
-                [] => {}
             }
         }
     }
@@ -222,5 +221,19 @@ impl Canvas<'_> {
         } else {
             usize::from(*bytes.first()?)
         })
+    }
+}
+
+/// Blends `sample` over the one at the start of `bytes`. `None` is opaque alpha.
+#[inline]
+fn blend(bytes: Option<&mut [u8]>, sample: Option<u8>, alpha: u32, is_10_bit: bool) {
+    let mix = |old: u32, new: u32| ((old * (255 - alpha) + new * alpha + 127) / 255).to_le_bytes();
+    match bytes.unwrap_or_default() {
+        [low, high, ..] if is_10_bit => {
+            let new = sample.map_or(OPAQUE, |sample| u32::from(sample) << 2);
+            [*low, *high, ..] = mix(u16::from_le_bytes([*low, *high]).into(), new);
+        }
+        [byte, ..] => *byte = mix((*byte).into(), sample.unwrap_or(u8::MAX).into())[0],
+        [] => {}
     }
 }
