@@ -19,6 +19,7 @@ packages_run=(
 packages_media=(e2fsprogs ffmpeg gstreamer1.0-tools iproute2 mount procps tzdata xz-utils)
 packages_test=("${packages_media[@]}" chromium chromium-headless-shell jq nginx openssl)
 packages_bench=(rsync chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
+packages_features=(b3sum curl ffmpeg jq unzip xxhash zip)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
 packages_faults=(libfaketime)
@@ -43,6 +44,7 @@ for purpose in "$@"; do
     media) wanted+=("${packages_media[@]}") ;;
     test) wanted+=("${packages_test[@]}") ;;
     bench) wanted+=("${packages_bench[@]}") ;;
+    features) wanted+=("${packages_features[@]}") ;;
     browsers) wanted+=("${packages_browsers[@]}") ;;
     faults) wanted+=("${packages_faults[@]}") ;;
     fuse) wanted+=("${packages_fuse[@]}") ;;

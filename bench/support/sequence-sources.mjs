@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { run } from "../../tests/support/process.mjs";
 import { framePath } from "../../tests/support/sequences/frames.mjs";
 
-export const OIIOTOOL = process.env.OIIOTOOL || "target/oiio/bin/oiiotool";
+const OIIOTOOL = process.env.OIIOTOOL || "target/oiio/bin/oiiotool";
 export const CACHE = resolve("target/sequences");
 export const SHOT = "sh010";
 export const FIRST = 1001;
@@ -22,7 +22,7 @@ const MARK = "128x128+0+0";
 /** Longer shots play these frames forwards and backwards. */
 const DISTINCT = 6;
 /** A rendered scene with grass, foliage and a moving character. */
-const START_SECONDS = 18;
+const START_SECONDS = 26.5;
 
 /** Calls `make` with an empty folder, unless the cache already has `name`. Returns the cached folder. */
 async function cached(name, make) {

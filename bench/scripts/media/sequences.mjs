@@ -1,12 +1,9 @@
 // Measures image sequences on a single node. Run it on an idle machine.
 //
-//   node bench/scripts/media/sequences.mjs PROGRAM CLIP [--parts latency,render,inspect,memory,long] [OPTIONS]
+//   node bench/scripts/media/sequences.mjs PROGRAM CLIP [--parts latency,inspect,memory,long] [OPTIONS]
 //
 //   latency  From a new or rewritten 2K frame being complete until a viewer has downloaded it in the top rendition.
 //            Target: 5 s.  [--folders in_place,watch] [--samples 20]
-//   render   From the first job of an in-place shot until it is ready, compared with oiiotool followed by ffmpeg.
-//            Target: half the time.  [--sizes 2k,4k] [--compressions zip,piz,dwaa] [--views aces2,srgb] [--frames 48]
-//            [--rounds 1]
 //   inspect  From the request for an inspected frame until its image has arrived. Target: 1 s at 2K.
 //            [--sizes 2k,4k] [--compressions zip,piz,dwaa] [--samples 20]
 //   memory   Peak memory for a 2K shot, and for one that is 20 times as long.  [--frames 48]
@@ -14,9 +11,9 @@
 //
 // Set OIIOTOOL to use an existing oiiotool, whose OpenColorIO must be version 2.5 or newer.
 //
-// @setup footage oiio
+// @setup footage-sources oiio
 // @build release
-// @args target/footage/clip-60s-1080p30.mp4
+// @args target/footage/bunny.mp4
 
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync } from "node:fs";
@@ -32,8 +29,8 @@ import { exrFrame, framePath, numbers } from "../../../tests/support/sequences/f
 import { fetchSegments, saveMp4 } from "../../../tests/support/sequences/playback.mjs";
 import { median } from "../../../tests/support/statistics.mjs";
 import { pause, until } from "../../../tests/support/wait.mjs";
-import { cpuSeconds, watchMemory } from "../../support/process-usage.mjs";
-import { renderWithPeer } from "../../support/sequence-peer.mjs";
+import { printTable } from "../../support/comparison.mjs";
+import { watchMemory } from "../../support/process-usage.mjs";
 import {
   CACHE,
   COMPRESSIONS,
@@ -44,7 +41,6 @@ import {
   SHOT,
   SIZES,
   sourceFrames,
-  VIEWS,
 } from "../../support/sequence-sources.mjs";
 
 const SOURCE_2K = { size: "2k", compression: "zip", view: "aces2" };
@@ -52,15 +48,14 @@ const LIMIT_SECONDS = 1800;
 /** Hard links to each tiny frame. ext4 allows 65,000. */
 const LINKS_MAX = 25_000;
 
-const PARTS = { latency, render, inspect, memory, long };
+const PARTS = { latency, inspect, memory, long };
 const choices = {
   parts: Object.keys(PARTS),
   folders: ["in_place", "watch"],
   sizes: Object.keys(SIZES),
   compressions: COMPRESSIONS,
-  views: Object.keys(VIEWS),
 };
-const counts = { samples: 20, frames: 48, rounds: 1, "long-frames": 200_000 };
+const counts = { samples: 20, frames: 48, "long-frames": 200_000 };
 const all = Object.fromEntries(Object.entries(choices).map(([name, valid]) => [name, valid.join()]));
 const [options, program, clip] = readArguments("sequences.mjs PROGRAM CLIP [OPTIONS]", { ...all, ...counts });
 function usageError(message) {
@@ -80,10 +75,6 @@ const work = mkdtempSync(join(CACHE, "run-"));
 atExit(() => removeFolder(work));
 
 const seconds = (value) => `${value.toFixed(1)} s`;
-function printTable(head, rows) {
-  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  console.log(`\n${lines.join("\n")}\n`);
-}
 
 /** A new node with an empty render folder, and one shot that is prepared outside it. */
 class Studio {
@@ -178,48 +169,18 @@ async function latency() {
   printTable(["Folder", "2K frame", "Samples", "Median", "Worst", "Target"], rows);
 }
 
-/** Renders an in-place shot on a new node. Returns the times in seconds, the peak memory and the video. */
+/** Renders an in-place shot on a new node. Returns the seconds from its first job, and the peak memory. */
 async function renderInPlace(files, frames) {
   const studio = await Studio.start();
   makeShot(studio.staging, files, frames);
-  const { pid } = studio.node.child;
-  const [cpuBefore, stopWatching] = [cpuSeconds(pid), watchMemory(pid)];
+  const stopWatching = watchMemory(studio.node.child.pid);
   studio.reveal();
   const video = await studio.waitUntilCurrent(frames);
-  const [end, cpu, peak] = [Date.now(), cpuSeconds(pid) - cpuBefore, stopWatching()];
+  const [end, peak] = [Date.now(), stopWatching()];
   const jobs = await studio.cluster.jobs(video.id);
   const start = Math.min(...jobs.map(({ created_at }) => new Date(created_at)));
   await studio.remove();
-  return { wall: (end - start) / 1000, cpu, peak, video };
-}
-
-async function compare(source) {
-  const files = await sourceFrames(clip, source);
-  const title = `${source.size.toUpperCase()} ${source.compression.toUpperCase()}, ${source.view}`;
-  const folder = mkdtempSync(join(work, "peer-"));
-  makeShot(folder, files, options.frames);
-  const rounds = [];
-  while (rounds.length < options.rounds) {
-    const ours = await renderInPlace(files, options.frames);
-    assert.equal(ours.video.sequence.applied.view.kind, source.view);
-    const resolutions = ours.video.renditions.map(({ resolution }) => resolution);
-    const peer = await renderWithPeer(folder, options.frames, source, resolutions);
-    console.log(`${title}: Reelmesh ${seconds(ours.wall)}, oiiotool and ffmpeg ${seconds(peer.wall)}`);
-    rounds.push({ ours, peer, ratio: ours.wall / peer.wall });
-  }
-  const { ours, peer, ratio } = median(rounds, (round) => round.ratio);
-  const times = [ours.wall, peer.wall, peer.oiiotool].map(seconds);
-  const megabytes = (statSync(files[0]).size / 1e6).toFixed(1);
-  return [title, megabytes, ...times, ratio.toFixed(2), "0.50", seconds(ours.cpu), seconds(peer.cpu)];
-}
-
-async function render() {
-  const rows = [];
-  for (const size of options.sizes)
-    for (const compression of options.compressions)
-      for (const view of options.views) rows.push(await compare({ size, compression, view }));
-  const times = ["Reelmesh", "oiiotool and ffmpeg", "Of which oiiotool", "Ratio", "Target"];
-  printTable([`${options.frames} frames`, "MB per frame", ...times, "CPU time", "CPU time of the peer"], rows);
+  return { wall: (end - start) / 1000, peak };
 }
 
 /** Requests frames with a different exposure each time. Returns the median and worst times, and the last size. */

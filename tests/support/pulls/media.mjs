@@ -110,7 +110,7 @@ function unpack(packed) {
 }
 
 /** The MD5 of each frame that ffmpeg decodes with these arguments, in the frame's own pixel format. */
-export async function frameHashes(words) {
+async function frameHashes(words) {
   const output = ["-map", "0:v:0", "-fps_mode", "passthrough", "-f", "framemd5", "-"];
   const { stdout } = await run("ffmpeg", ["-v", "error", ...words, ...output]);
   return stdout.match(/(?<=, )[0-9a-f]{32}$/gm) ?? [];

@@ -1,4 +1,4 @@
-// Timecodes at the frame rate of the pull test and benchmark.
+// Timecodes at the frame rate of the pull test and the features benchmark.
 
 export const FPS = 25;
 
