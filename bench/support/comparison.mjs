@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { run } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
 import { warm } from "./warm-memory.mjs";
 
 /** A new node first tests its encoders and loads the plug-ins of its workers. */
@@ -35,6 +36,14 @@ export async function measureRound(programs, number) {
   const round = {};
   for (const [key, measure] of number % 2 ? programs.toReversed() : programs) round[key] = await measure();
   return round;
+}
+
+/** The median of the rounds' ratios with their range, such as "0.85 (0.82–0.91)". */
+export function formatRatios(ratios) {
+  const [middle, lowest, highest] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) =>
+    ratio.toFixed(2),
+  );
+  return ratios.length > 1 ? `${middle} (${lowest}–${highest})` : middle;
 }
 
 /** Prints a Markdown table, without its empty columns. */

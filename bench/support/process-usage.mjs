@@ -30,15 +30,17 @@ const mebibytes = (pid, field) =>
 
 /**
  * Samples the resident memory of a node. Returns a function that stops sampling and returns the peaks in MiB: of the
- * `node`, of its largest `worker`, and of all of them `together`.
+ * `node`, of its largest `worker`, of all its `workers`, and of the node and its workers `together`.
  */
 export function watchMemory(pid) {
-  const peak = { node: 0, worker: 0, together: 0 };
+  const peak = { node: 0, worker: 0, workers: 0, together: 0 };
   const sample = () => {
     const workers = childrenOf(pid);
     peak.node = mebibytes(pid, "VmHWM");
     peak.worker = Math.max(peak.worker, ...workers.map((worker) => mebibytes(worker, "VmHWM")));
-    peak.together = Math.max(peak.together, sum([pid, ...workers].map((id) => mebibytes(id, "VmRSS"))));
+    const resident = sum(workers.map((worker) => mebibytes(worker, "VmRSS")));
+    peak.workers = Math.max(peak.workers, resident);
+    peak.together = Math.max(peak.together, resident + mebibytes(pid, "VmRSS"));
   };
   const timer = setInterval(sample, SAMPLE_MS);
   return () => {

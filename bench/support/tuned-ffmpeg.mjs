@@ -1,10 +1,11 @@
-// The ffmpeg command that rendering is compared with: one decode, each rendition scaled from the one above, and
-// Reelmesh's x264 settings. The settings are a copy, so that the baseline stays the same when Reelmesh's change.
+// The ffmpeg commands that rendering is compared with. A ladder has one decode, each rendition scaled from the one
+// above, and Reelmesh's x264 settings. They are a copy, so that the baseline stays the same when Reelmesh's change.
 
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { run } from "../../tests/support/process.mjs";
+import { sum } from "../../tests/support/statistics.mjs";
 
 const X264 =
   "mbtree=1:rc-lookahead=20:b-adapt=0:partitions=i8x8:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:" +
@@ -32,9 +33,9 @@ const CASCADE_WITH_PROXY = `${CASCADE.replace("split[v0]", "split=3[top][v0]")};
 const PROXY = "-map [proxy] -map 0:a -c:v dnxhd -profile:v dnxhr_lb -c:a pcm_s16le".split(" ");
 
 /** Runs ffmpeg on `source`, and returns its wall time and CPU time in seconds. */
-async function timed(source, outputs) {
+async function timed(source, outputs, inputOptions = []) {
   const start = performance.now();
-  const { stderr } = await run("ffmpeg", ["-nostats", "-benchmark", "-y", "-i", source, ...outputs]);
+  const { stderr } = await run("ffmpeg", ["-nostats", "-benchmark", "-y", ...inputOptions, "-i", source, ...outputs]);
   const [, user, system] = stderr.match(/bench: utime=([\d.]+)s stime=([\d.]+)s/);
   return { wall: (performance.now() - start) / 1000, cpu: Number(user) + Number(system) };
 }
@@ -90,4 +91,34 @@ export async function lazyFloor(source) {
   const scaled = await timed(source, [...scale, ...DISCARD]);
   const encoded = await timed(source, [...scale, ...encoder(smallest), ...DISCARD]);
   return (decoded.cpu + encoded.cpu - scaled.cpu) / availableParallelism();
+}
+
+/** Runs one single-threaded ffmpeg per core, each on a slice of `range`. `outputs` gets the number of the slice. */
+async function inSlices(source, { first, frames, rate }, outputs) {
+  const cores = availableParallelism();
+  const edge = (slice) => first + Math.round((frames * slice) / cores);
+  const start = performance.now();
+  const slices = Array.from({ length: cores }, (_, slice) => {
+    const input = `-filter_threads 1 -threads 1 -ss ${edge(slice) / rate}`.split(" ");
+    const output = `-an -threads 1 -frames:v ${edge(slice + 1) - edge(slice)}`.split(" ");
+    return timed(source, [...output, ...outputs(slice)], input);
+  });
+  const cpu = sum((await Promise.all(slices)).map(({ cpu }) => cpu));
+  return { wall: (performance.now() - start) / 1000, cpu };
+}
+
+/** The times of libavcodec's decoding alone, on all cores. */
+export const decodeInSlices = (source, range) => inSlices(source, range, () => DISCARD);
+
+/** Encodes `range` in slices with the options `video`, and joins them and the audio in `folder`. Returns the times. */
+export async function encodeInSlices(source, range, folder, { video, audio }) {
+  const names = Array.from({ length: availableParallelism() }, (_, slice) => `${slice}.mov`);
+  const list = join(folder, "slices.txt");
+  writeFileSync(list, names.map((name) => `file ${name}\n`).join(""));
+  const encoded = await inSlices(source, range, (slice) => [...video, join(folder, names[slice])]);
+
+  const audioInput = ["-ss", `${range.first / range.rate}`, "-t", `${range.frames / range.rate}`, "-i", source];
+  const streams = `-map 0:v -map 1:a -c:v copy -c:a ${audio}`.split(" ");
+  const joined = await timed(list, [...audioInput, ...streams, join(folder, "joined.mov")], ["-f", "concat"]);
+  return { wall: encoded.wall + joined.wall, cpu: encoded.cpu + joined.cpu };
 }

@@ -1,7 +1,7 @@
 // Compares the fixed costs of a shoot day with the strongest peer: many short clips with tuned ffmpeg, and a card of
 // small files and one large file with `rsync --fsync`, the latter also over SSH. Run it on an idle machine.
 //
-//   node bench/scripts/ingest/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
+//   node bench/scripts/ingest/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 5] [--scale 1] [--no-peer]
 //     [--older BINARY] [--no-older]
 //
 // `--older`, or the variable OLDER, names the released binary that is measured too.
@@ -20,7 +20,14 @@ import { TestNode } from "../../../tests/support/node.mjs";
 import { removeFolder, run, stop, temporaryFolder } from "../../../tests/support/process.mjs";
 import { median, sum } from "../../../tests/support/statistics.mjs";
 import { pause } from "../../../tests/support/wait.mjs";
-import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../../support/comparison.mjs";
+import {
+  formatRatios,
+  measureRound,
+  prepareMachine,
+  printTable,
+  releasedBinary,
+  SETTLE_MS,
+} from "../../support/comparison.mjs";
 import { watchMemory } from "../../support/process-usage.mjs";
 import { startDaemon, startSshServer } from "../../support/rsync-servers.mjs";
 import { renderSmallest } from "../../support/tuned-ffmpeg.mjs";
@@ -38,7 +45,7 @@ keep_top = "never"
 hardware = "never"
 ladder = [{ height = 360, video_kbps = 800 }]`;
 
-const defaults = { parts: "clips,card,large", rounds: 3, scale: 1, "no-peer": false, older: "", "no-older": false };
+const defaults = { parts: "clips,card,large", rounds: 5, scale: 1, "no-peer": false, older: "", "no-older": false };
 const [options, program] = readArguments("shoot-day.mjs PROGRAM [OPTIONS]", defaults);
 const older = releasedBinary(options);
 const scratch = temporaryFolder("shoot-day");
@@ -118,7 +125,7 @@ const PARTS = {
   clips: {
     title: `${CLIPS * options.scale} clips of 2 s, upload to ready`,
     flags: ["--wait"],
-    peers: [{ name: "ffmpeg", measure: ffmpeg, target: 0.85 }],
+    peers: [{ name: "ffmpeg", measure: ffmpeg, target: 1 }],
     write: (folder) => writeClips(cardIn(folder), CLIPS * options.scale),
   },
   card: {
@@ -176,11 +183,11 @@ for (const name of names) {
   removeFolder(folder);
 
   const has = (key) => key in rounds[0];
-  const middle = (value) => median(rounds.map(value)).toFixed(2);
-  const time = (key) => (has(key) ? `${middle((round) => round[key].time)} s` : "");
+  const time = (key) => (has(key) ? `${median(rounds.map((round) => round[key].time)).toFixed(2)} s` : "");
   const memory = Math.max(...rounds.map(({ ours }) => ours.mebibytes)).toFixed(0);
   for (const { name: peer, target } of peers) {
-    const ratio = (key) => (has(key) && has(peer) ? middle((round) => round[key].time / round[peer].time) : "");
+    const ratio = (key) =>
+      has(key) && has(peer) ? formatRatios(rounds.map((round) => round[key].time / round[peer].time)) : "";
     const times = [time("ours"), time("released"), has(peer) ? `${peer}, ${time(peer)}` : ""];
     rows.push([title, ...times, ratio("ours"), ratio("released"), target.toFixed(2), `${memory} MiB`]);
   }

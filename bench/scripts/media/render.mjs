@@ -1,7 +1,7 @@
 // Compares the time from the start of an upload until the video is ready with the time that tuned ffmpeg takes for
 // the same four renditions, and then their SSIM and bit rate. Run it on an idle machine.
 //
-//   node bench/scripts/media/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-lazy] [--no-quality]
+//   node bench/scripts/media/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 5] [--no-floor] [--no-lazy] [--no-quality]
 //     [--no-proxy] [--older BINARY] [--no-older]
 //
 // `--older`, or the variable OLDER, names the released binary that is measured too.
@@ -12,7 +12,7 @@
 // @setup bench footage older
 // @build release
 // @args target/footage/clip-60s-1080p30.mp4 --older "${OLDER:-target/older/release}"
-// @minutes 240
+// @minutes 400
 
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
@@ -23,7 +23,14 @@ import { TestNode } from "../../../tests/support/node.mjs";
 import { run, temporaryFolder } from "../../../tests/support/process.mjs";
 import { median, sum } from "../../../tests/support/statistics.mjs";
 import { pause, until } from "../../../tests/support/wait.mjs";
-import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../../support/comparison.mjs";
+import {
+  formatRatios,
+  measureRound,
+  prepareMachine,
+  printTable,
+  releasedBinary,
+  SETTLE_MS,
+} from "../../support/comparison.mjs";
 import { SOURCES, sourceFile } from "../../support/render-sources.mjs";
 import { floor, lazyFloor, RENDITIONS, render } from "../../support/tuned-ffmpeg.mjs";
 
@@ -33,7 +40,7 @@ const TARGET_SECONDS = 30;
 
 const defaults = {
   sources: Object.keys(SOURCES).join(),
-  rounds: 3,
+  rounds: 5,
   "no-floor": false,
   "no-lazy": false,
   "no-quality": false,
@@ -155,7 +162,7 @@ for (const [name, source] of sources) {
   const title = `${SOURCES[name].title}, ${Math.round(seconds)} s`;
   const rounds = await measure(name, source);
   const time = (key) => `${median(rounds.map((round) => round[key].wall)).toFixed(1)} s`;
-  const ratio = (of, peer) => median(rounds.map((round) => of(round) / round[peer].wall)).toFixed(2);
+  const ratio = (of, peer) => formatRatios(rounds.map((round) => of(round) / round[peer].wall));
   const row = (label, key, releasedKey, floorKey, target, peer = "ffmpeg") => [
     label,
     time(key),
