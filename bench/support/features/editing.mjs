@@ -7,19 +7,27 @@ import { API, CURL, hasFiles, hasFrames, nameOf, SAVE, video } from "./media.mjs
 import { input } from "./shell.mjs";
 
 /**
- * A video `source` and its timelines `list` (EDL) and `json` (OTIO), with `count` events of `length` frames that start
- * `stride` frames apart. `forEach` runs a command with each event's number in `$n`, and ffmpeg's input in `$cut`.
+ * The timelines `list` (EDL) and `json` (OTIO). From each of their videos, they have `count` events of `length` frames
+ * that start `stride` frames apart. `forEach` runs a command for the events of the first video, with each one's number
+ * in `$n`, and ffmpeg's input in `$cut`.
  */
-function edit(format, { count, stride, length }) {
-  const frames = 50 * Math.ceil((count * stride + length) / 50);
-  const source = video(format, frames);
-  const media = { name: nameOf(source), reel: "AX", start: 3600 * 25, frames };
-  const events = Array.from({ length: count }, (_, index) => ({ source: media, first: index * stride, length }));
-  const timeline = (write) => input(`${format}-${count}.${write.name}`, (file) => writeFileSync(file, write(events)));
-  const cut = `-ss $((n * ${stride * 40}))ms -t ${length * 40}ms -i ${source}`;
+function edit(format, { videos = 1, count, stride, length }) {
+  // Videos of the same length would be duplicates.
+  const sources = Array.from({ length: videos }, (_, index) => {
+    const frames = 50 * Math.ceil((count * stride + length) / 50 + index);
+    const path = video(format, frames);
+    return { path, name: nameOf(path), reel: "AX", start: 3600 * 25, frames };
+  });
+  const eventsOf = (source) => Array.from({ length: count }, (_, index) => ({ source, first: index * stride, length }));
+  const events = sources.flatMap(eventsOf);
+  const [list, json] = [edl, otio].map((write) =>
+    input(`${format}-${events.length}.${write.name}`, (file) => writeFileSync(file, write(events))),
+  );
+
+  const cut = `-ss $((n * ${stride * 40}))ms -t ${length * 40}ms -i ${sources[0].path}`;
   const forEach = (command) => `for n in {0..${count - 1}}; do cut="${cut}"; ${command}; done`;
-  const upload = `reelmesh upload ${source} --wait`;
-  return { count, source, list: timeline(edl), json: timeline(otio), forEach, upload };
+  const [paths, names] = ["path", "name"].map((key) => sources.map((source) => source[key]).join(" "));
+  return { count: events.length, names, list, json, forEach, upload: `reelmesh upload ${paths} --wait` };
 }
 
 const convert = (from, to) => [
@@ -27,11 +35,12 @@ const convert = (from, to) => [
   `tool otio otioconvert -i ${from} -o out/cut.${to} ${from.endsWith("edl") ? "-a rate=25" : ""}; sync`,
 ];
 
+/** The events are spread over several videos, because a video's number of subclips is limited. */
 const timelines = (isExport) => (scale) => {
-  const { count, source, list, json, upload } = edit("tiny", { count: 250 * scale, stride: 1, length: 10 });
+  const { count, names, list, json, upload } = edit("tiny", { videos: scale, count: 250, stride: 1, length: 10 });
   const load = (file) => `reelmesh subclips import ${file}`;
-  const save = (format, to) => `reelmesh subclips export ${nameOf(source)} --format ${format} -o out/cut.${to}`;
-  const hasSubclips = [`reelmesh subclips ls ${nameOf(source)} --json | wc -l`, count];
+  const save = (format, to) => `reelmesh subclips export ${names} --format ${format} -o out/cut.${to}`;
+  const hasSubclips = [`for name in ${names}; do reelmesh subclips ls $name --json; done | wc -l`, count];
   const hasClips = [`jq '.tracks.children[0].children | length' out/cut.otio`, count];
   const items = "len(tree.parse('out/cut.xml').findall('.//sequence/media/video/track/clipitem'))";
   const hasItems = [`tool otio python -c "import xml.etree.ElementTree as tree; print(${items})"`, count];

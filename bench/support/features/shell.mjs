@@ -42,7 +42,7 @@ export class Shell {
     const env = { ...process.env, ROOT: process.cwd(), ...this.env, ...variables };
     const script = `${PRELUDE}\ntime {\n${command}\n}`;
     const { stdout, stderr } = await run("bash", ["-c", script], { cwd: this.folder, env, timeout: LIMIT_MS }).catch(
-      (error) => Promise.reject(new Error(`${command.slice(0, 500)}\n${error.stderr}`)),
+      (error) => Promise.reject(new Error(`${command.slice(0, 500)}\n${error.stderr?.slice(-1000)}`)),
     );
     const [wall, user, system] = stderr.trim().split("\n").at(-1).split(" ").map(Number);
     return { output: stdout.trim(), wall, cpu: user + system };
