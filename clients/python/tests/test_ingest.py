@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import json
 import os
+import threading
 from unittest import mock
 
 import reelmesh
 from blake3 import blake3
 from reelmesh.listing import Listing
 from reelmesh.settle import unfinished_frames
-from reelmesh.tus import File
+from reelmesh.tus import File, Source
 from test_transport import VIDEO, ScriptedTest, Step, problem, respond
 
 CARD = {"id": "c", "key": "id:c", "name": "A", "files": 2}
@@ -66,6 +67,31 @@ class IngestTest(ScriptedTest):
         self.assertEqual((a["sample"], b["blake3"]), (blake3(b"aa").hexdigest(), blake3(b"b").hexdigest()))
         self.assertEqual((node.requests[2].body[-3:], node.requests[-1].body), (b"\nab", b"b"))
         progress.assert_called_with(2, 2)
+
+    def test_the_next_chunk_is_read_while_one_is_sent_and_each_is_read_once(self) -> None:
+        self.write("a.bin", b"abc")
+        mock.patch("reelmesh.tus.CHUNK_BYTES", 1).start()
+        reads, chunk = threading.Semaphore(0), Source.chunk
+        read = mock.patch.object(Source, "chunk", autospec=True).start()
+        read.side_effect = lambda source, offset: (chunk(source, offset), offset and reads.release())[0]
+
+        def after_next_read(offset: str) -> Step:
+            return lambda handler: reads.acquire(timeout=60) and respond(b"", Upload_Offset=offset)(handler)
+
+        last = respond(b"", Upload_Offset="3", Reelmesh_Video_Id="v")
+        node = self.serve(plan({"action": "send"}), *TUS[:2], after_next_read("1"), after_next_read("2"), last)
+        self.client(node).upload_folder(self.folder)
+        self.assertEqual(([request.body for request in node.requests[3:]], read.call_count), ([b"a", b"b", b"c"], 3))
+
+    def test_batches_are_sent_together(self) -> None:
+        self.write("a.xml")
+        self.write("b.xml")
+        mock.patch("reelmesh.ingest.BATCH_FILES", 1).start()
+        meeting = threading.Barrier(2, timeout=60)
+        batches = plan(*[{"action": "batch"}] * 2)
+        node = self.serve(batches, lambda handler: (meeting.wait(), respond({"videos": ["a"]})(handler)))
+        self.client(node).upload_folder(self.folder)
+        self.assertEqual((len(node.requests), meeting.broken), (3, False))
 
     def test_system_files_that_are_left_out_are_named(self) -> None:
         for name in [".DS_Store", "Thumbs.db", "a.xml"]:

@@ -7,6 +7,7 @@ import json
 import os
 import pickle
 import subprocess
+import threading
 import unittest
 from http.server import BaseHTTPRequestHandler
 from unittest import mock
@@ -23,12 +24,12 @@ ASCMHL_VERIFY = "from ascmhl.commands import verify; verify()"
 
 
 class Node:
-    """Plans `files`, which maps each path to its downloads, and finishes one file for each request."""
+    """Plans `files`, which maps each path to its downloads, and finishes some with each request."""
 
     def __init__(self) -> None:
         self.files = {"a.mov": {"a.mov": MOVIE}, "sh010": dict(FRAMES)}
         self.missing, self.bodies, self.downloads, self.faults = [], [], [], []
-        self.has_hashes = True
+        self.has_hashes, self.files_per_request = True, 1
 
     def __call__(self, handler: BaseHTTPRequestHandler) -> None:
         step = respond(self.pull(json.loads(handler.body))) if handler.command == "POST" else self.download(handler)
@@ -36,7 +37,7 @@ class Node:
 
     def pull(self, body: dict) -> dict:
         self.bodies.append(body)
-        finished = 0 if body.get("dry_run") else body.get("finished_files", 0) + 1
+        finished = 0 if body.get("dry_run") else body.get("finished_files", 0) + self.files_per_request
         files = [self.file(path, body, index < finished) for index, path in enumerate(self.files)]
         return {
             "files": files,
@@ -104,6 +105,28 @@ class PullTest(ScriptedTest):
         self.assertEqual(second, {**first, "finished_files": 1})
         self.assertEqual(base64.b64decode(first["timeline"]), timeline.read_bytes())
         self.assertEqual([first["handles"], first["preset"], first["name_template"]], [8, "prores-hq", "{event}"])
+
+    def test_finished_files_are_downloaded_together_and_share_the_syncs_of_the_journal(self) -> None:
+        self.node.files = {f"{number}.mov": {f"{number}.mov": MOVIE} for number in range(40)}
+        self.node.files_per_request = 40
+        meeting = threading.Barrier(4, timeout=60)
+        self.node.faults = [lambda handler: (meeting.wait(), respond(MOVIE)(handler))] * 4
+        mock.patch("reelmesh.pull_folder.RECORD_SECONDS", 3600).start()
+
+        with mock.patch("os.fsync") as fsync:
+            self.pull()
+        self.assertEqual((len(self.media()), meeting.broken), (40, False))
+        self.assertIn(fsync.call_count, range(40, 60))
+
+    def test_the_first_error_is_raised_and_the_files_before_it_are_recorded(self) -> None:
+        self.node.files = {name: {name: MOVIE} for name in ["a.mov", "b.mov", "c.mov"]}
+        self.node.files_per_request = 3
+        answers = {"a.mov": respond(MOVIE), "b.mov": problem(403, "first"), "c.mov": problem(403, "second")}
+        self.node.faults = [lambda handler: answers[handler.path.rpartition("/")[2]](handler)] * 3
+        self.assertEqual(self.code_of(self.pull, reelmesh.ApiError), "first")
+
+        self.node.faults = []
+        self.assertEqual([file.status for file in self.pull().files], ["existing", "ready", "ready"])
 
     def test_a_dry_run_writes_nothing(self) -> None:
         self.node.missing = [UNMATCHED]

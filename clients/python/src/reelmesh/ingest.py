@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from blake3 import blake3
@@ -13,7 +14,7 @@ from .listing import Listing
 from .plan import Plan, PlannedFile, PlannedShot, compact, post
 from .sequence import frame_source, send_frames
 from .settle import unfinished_frames
-from .transport import Request, Transport, json_of, log
+from .transport import PARALLEL, Request, Transport, json_of, log
 from .tus import File, Progress, Source, Upload
 
 BATCH_FILES = 128
@@ -44,10 +45,10 @@ class Ingest:
         result.missing += sorted(f"{frame.path}: it may still be rendering" for frame in self.unfinished)
 
         batched: dict[str, str] = {}
-        for batch in _batches([file for file in files if file.action == "batch"]):
-            stored = self._send_batch(batch)
-            meter.advance(sum(sizes[path] for path in stored))
-            batched |= stored
+        with ThreadPoolExecutor(PARALLEL) as pool:
+            for stored in pool.map(self._send_batch, _batches([file for file in files if file.action == "batch"])):
+                meter.advance(sum(sizes[path] for path in stored))
+                batched |= stored
 
         for file in files:
             with result.attempt(file.path):

@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from .errors import Error, IncompletePullError, WaitTimeoutError
+from .errors import IncompletePullError, WaitTimeoutError
 from .models import Pull
 from .pull_folder import PullFolder
 from .transport import Request, Transport, json_of, log
@@ -77,16 +77,9 @@ def _save_files(http: Transport, request: Mapping[str, object], folder: PullFold
     failures: dict[str, str] = {}
     finished_files, deadline = -1, 0.0
     while True:
-        for file in pull.files:
-            if file.status == "ready" and file.path not in attempted:
-                attempted.add(file.path)
-                try:
-                    folder.save(http, file)
-                except Error as error:
-                    # These errors concern only this file.
-                    if error.status not in (404, 409) and error.code != "download_damaged":
-                        raise
-                    failures[file.path] = error.detail
+        ready = [file for file in pull.files if file.status == "ready" and file.path not in attempted]
+        attempted.update(file.path for file in ready)
+        failures |= folder.save(http, ready)
         if pull.is_finished and failures:
             # The node lists their events as missing, also in the pull list.
             progress = {"finished_files": pull.data["finished_files"], "failed_downloads": failures}

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import functools
 import itertools
 import json
 import os
 import sys
-from collections.abc import Iterator, Mapping
+import time
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -20,13 +20,13 @@ from . import mhl
 from .download import Digest, publish, replace, resume, sync_folder
 from .errors import Error
 from .models import PullFile
-from .transport import Transport
+from .transport import PARALLEL, Transport
 
 if sys.platform != "win32":
     import fcntl
 
-# Frames that are downloaded at a time.
-PARALLEL = 4
+# Finished files share a sync of the journal. After a crash, the unrecorded ones are verified again.
+RECORD_SECONDS = 1
 # Holds the journal and the incomplete downloads.
 STATE = ".reelmesh-pull/python"
 # Each pull replaces the list, which a checksum history would report as damage.
@@ -80,22 +80,37 @@ class PullFolder:
         is_whole = bool(present) and len(present) == len(entry["saved"])
         return is_whole or not all(map(self._is_unchanged, present))
 
-    def save(self, http: Transport, file: PullFile) -> None:
-        targets = [self._locate(download["path"]) for download in file.data["downloads"]]
-        entry = {"file": {name: file.data[name] for name in EXISTING_FIELDS}, "saved": [], "is_blocked": False}
-        self._record(entry)
+    def save(self, http: Transport, files: Sequence[PullFile]) -> dict[str, str]:
+        """Downloads several files at a time. Returns the reason for each path with an error that concerns only it."""
+        jobs = [(file, it, self._locate(it["path"])) for file in files for it in file.data["downloads"]]
+        self._record([_entry(file, []) for file in files])
 
+        failures: dict[str, str] = {}
+        finished: list[dict[str, Any]] = []
+        recorded_at = time.monotonic()
+        pool = ThreadPoolExecutor(PARALLEL)
         try:
-            with ThreadPoolExecutor(PARALLEL) as pool:
-                saved = list(pool.map(functools.partial(self._download, http, file), file.data["downloads"], targets))
-        except FileExistsError:
-            # The next pull then chooses another path.
-            self._record({**entry, "is_blocked": True})
-            raise
+            futures = iter([pool.submit(self._download, http, *job) for job in jobs])
+            for file in files:
+                downloads = list(itertools.islice(futures, len(file.data["downloads"])))
+                try:
+                    finished.append(_entry(file, [download.result() for download in downloads]))
+                except FileExistsError:
+                    # The next pull then chooses another path.
+                    finished.append({**_entry(file, []), "is_blocked": True})
+                    raise
+                except Error as error:
+                    if error.status not in (404, 409) and error.code != "download_damaged":
+                        raise
+                    failures[file.path] = error.detail
 
-        for folder in {target.parent for target in targets}:
-            sync_folder(folder)
-        self._record({**entry, "saved": saved})
+                if time.monotonic() - recorded_at > RECORD_SECONDS:
+                    self._record(finished)
+                    finished, recorded_at = [], time.monotonic()
+        finally:
+            pool.shutdown(cancel_futures=True)
+            self._record(finished)
+        return failures
 
     def write_lists(self, list_csv: str) -> None:
         """Writes the pull list, and adds the new files to the checksum history."""
@@ -103,7 +118,7 @@ class PullFolder:
         names = (f"pull list {number}.csv" if number > 1 else "pull list.csv" for number in itertools.count(1))
         path = next(self._root / name for name in names if self._can_replace_list(self._root / name))
         if (list_hash := blake3(content).hexdigest()) not in self._list_hashes:
-            self._record({"list": list_hash})
+            self._record([{"list": list_hash}])
         replace(path, content)
 
         saved = [saved for entry in self._entries.values() for saved in entry["saved"]]
@@ -148,19 +163,30 @@ class PullFolder:
     def _can_replace_list(self, path: Path) -> bool:
         return not os.path.lexists(path) or (path.is_file() and Digest.of(path).blake3 in self._list_hashes)
 
-    def _record(self, entry: dict[str, Any]) -> None:
+    def _record(self, entries: Sequence[dict[str, Any]]) -> None:
+        """Syncs the names of the entries' files, and then adds the entries to the journal."""
+        if not entries:
+            return
+        for folder in {(self._root / it["path"]).parent for entry in entries for it in entry.get("saved", [])}:
+            sync_folder(folder)
+
         with self._journal.open("ab") as journal:
             # The line break comes first, so that an incomplete line doesn't spoil the next one.
-            journal.write(b"\n" + json.dumps(entry).encode())
+            journal.writelines(b"\n" + json.dumps(entry).encode() for entry in entries)
             journal.flush()
             os.fsync(journal.fileno())
-        self._apply(entry)
+        for entry in entries:
+            self._apply(entry)
 
     def _apply(self, entry: dict[str, Any]) -> None:
         if "list" in entry:
             self._list_hashes.add(entry["list"])
         else:
             self._entries[entry["file"]["path"]] = entry
+
+
+def _entry(file: PullFile, saved: list[dict[str, Any]]) -> dict[str, Any]:
+    return {"file": {name: file.data[name] for name in EXISTING_FIELDS}, "saved": saved, "is_blocked": False}
 
 
 def _create_folder(path: Path) -> None:

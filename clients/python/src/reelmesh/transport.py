@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import io
+import functools
 import logging
 import math
 import random
@@ -28,6 +28,10 @@ log = logging.getLogger("reelmesh")
 CONNECT_SECONDS = 10.0
 # A smaller body fits into the socket's buffer, so sending it never waits for the node.
 LARGE_BODY_BYTES = 16 << 10
+# A body is sent in blocks, so that a slow link doesn't exceed the time limit of one write.
+BLOCK_BYTES = 256 << 10
+# Threads that send requests at a time. A session keeps ten connections to a node.
+PARALLEL = 8
 FIRST_PAUSE_SECONDS = 0.25
 LONGEST_PAUSE_SECONDS = 10.0
 
@@ -74,8 +78,11 @@ class Transport:
         self._current = 0
         self._timeout = timeout
         self._retry_for = retry_for
-        self._ca_file = ca_file
         self._session = requests.Session()
+        # Finding the proxy and the CA in the environment takes about as long as a small request.
+        self._environment: Callable[[str], Any] = functools.cache(
+            lambda url: self._session.merge_environment_settings(url, {}, None, ca_file or True, None)
+        )
         self._session.headers["User-Agent"] = f"reelmesh/{__version__} python"
 
         # Unlike a plain header, this takes precedence over `~/.netrc`. Requests drops it on a redirect to another
@@ -149,19 +156,17 @@ class Transport:
         is_large = isinstance(request.data, bytes) and len(request.data) >= LARGE_BODY_BYTES
         connect_seconds = self._timeout if is_large else min(CONNECT_SECONDS, self._timeout)
         try:
-            response = self._session.request(
-                request.method,
-                f"{base}/api/v1{request.path}",
-                params=_query(request.params),
-                json=request.json,
-                # A stream is sent in blocks, so that a slow link doesn't exceed the time limit of one write.
-                data=io.BytesIO(request.data) if isinstance(request.data, bytes) else request.data,
-                headers=headers,
+            url = f"{base}/api/v1{request.path}"
+            data: Any = _Blocks(request.data) if is_large and isinstance(request.data, bytes) else request.data
+            message = requests.Request(
+                request.method, url, headers, data=data, params=_query(request.params), json=request.json
+            )
+            response = self._session.send(
+                self._session.prepare_request(message),
                 timeout=(connect_seconds, self._timeout + extra_seconds),
                 # Following a redirect would turn a change into a GET, or send its body to another host.
                 allow_redirects=request.method == "GET",
-                verify=self._ca_file or True,
-                stream=stream,
+                **{**self._environment(base), "stream": stream},
             )
             if response.status_code >= 300:
                 with response:
@@ -169,6 +174,20 @@ class Transport:
         except requests.RequestException as error:
             raise network_error(base, error) from error
         return response
+
+
+@dataclass(frozen=True)
+class _Blocks:
+    """A request body that isn't copied. A stream would be read in blocks of only 16 KiB."""
+
+    data: bytes
+
+    def __len__(self) -> int:
+        return len(self.data)
+
+    def __iter__(self) -> Iterator[memoryview]:
+        view = memoryview(self.data)
+        return (view[start : start + BLOCK_BYTES] for start in range(0, len(view), BLOCK_BYTES))
 
 
 def body_of(response: requests.Response) -> Json:

@@ -9,6 +9,7 @@ import base64
 import os
 import tarfile
 from collections.abc import Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable
@@ -51,7 +52,8 @@ class File:
         return data
 
     def check_unchanged(self) -> None:
-        if File.of(self.path) != self:
+        status = os.stat(self.path)
+        if (status.st_size, status.st_mtime_ns) != (self.size, self.modified_ns):
             raise UploadError("file_changed", f"{self.path} changed during the upload. Upload it when it is complete.")
 
     def hash(self) -> str:
@@ -90,6 +92,11 @@ class Source:
             hasher.update(self.read(offset, CHUNK_BYTES))
         return hasher.hexdigest()
 
+    def chunk(self, offset: int) -> tuple[bytes, bytes]:
+        """The chunk at `offset`, and its checksum."""
+        data = self.read(offset, CHUNK_BYTES)
+        return data, blake3(data).digest()
+
     def fingerprint(self, target: object) -> str:
         """Differs if any file's path, size or time does, or the place that it is uploaded to."""
         files = [(str(part.path), part.size, part.modified_ns) for part in self.parts if isinstance(part, File)]
@@ -111,19 +118,23 @@ class Upload:
         self._video_id: str | None = None
         # Set for a resumed upload, because a faulty copy of the file has the same fingerprint.
         self._hash: str | None = None
+        # The next chunk, by its offset, is read and hashed while the current one is sent.
+        self._reader = ThreadPoolExecutor(1)
+        self._ahead: dict[int, Future[tuple[bytes, bytes]]] = {}
 
     def run(self, progress: Progress | None) -> str:
         """Sends the data that the cluster lacks, and returns the video's ID."""
-        while self._video_id is None:
-            try:
-                self._http.retry(self._advance, _can_resume)
-            except ApiError as error:
-                if self._hash is None or error.status not in (404, 410):
-                    raise
-                # The node has discarded the earlier data, which came from another file.
-                self._route = self._hash = None
-            if progress:
-                progress(self._offset or 0, self._source.size)
+        with self._reader:
+            while self._video_id is None:
+                try:
+                    self._http.retry(self._advance, _can_resume)
+                except ApiError as error:
+                    if self._hash is None or error.status not in (404, 410):
+                        raise
+                    # The node has discarded the earlier data, which came from another file.
+                    self._route = self._hash = None
+                if progress:
+                    progress(self._offset or 0, self._source.size)
         return self._video_id
 
     def _advance(self) -> None:
@@ -156,15 +167,19 @@ class Upload:
 
     def _patch(self, route: str, offset: int) -> requests.Response:
         try:
-            chunk = self._source.read(offset, CHUNK_BYTES)
+            ahead = self._ahead.pop(offset, None)
+            chunk, checksum = ahead.result() if ahead else self._source.chunk(offset)
         except UploadError:
             # It can never be resumed, and would use quota until it expires.
             self._send("DELETE", route)
             raise
+
+        end = offset + len(chunk)
+        self._ahead = {end: self._reader.submit(self._source.chunk, end)} if end < self._source.size else {}
         headers = {
             "Content-Type": "application/offset+octet-stream",
             "Upload-Offset": str(offset),
-            "Upload-Checksum": f"blake3 {_base64(blake3(chunk).digest())}",
+            "Upload-Checksum": f"blake3 {_base64(checksum)}",
         }
         if self._hash:
             headers["Reelmesh-Blake3"] = self._hash
