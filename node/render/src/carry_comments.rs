@@ -37,7 +37,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::process::{self, Launcher};
+use super::process::Launcher;
 
 /// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
@@ -120,25 +120,17 @@ impl LeaderTask for Service {
 }
 
 impl Service {
-    /// Creates the service.
-    ///
-    /// # Errors
-    /// The thread that starts workers cannot be created.
-    pub fn new(
-        options: &super::Options,
-        catalog: Handle,
-        origin: origin::Handle,
-    ) -> Result<Self, process::Error> {
+    pub fn new(options: &super::Options, catalog: Handle, origin: origin::Handle) -> Self {
         let scratch = options.data_dir.join("scratch").join("notes");
-        Ok(Self {
+        Self {
             catalog,
             origin,
-            launcher: Launcher::new(options.process.clone())?,
+            launcher: Launcher::new(options.process.clone()),
             // Make the path absolute, because workers run in a different working directory.
             scratch: std::path::absolute(&scratch).unwrap_or(scratch),
             rest: options.rest.clone(),
             failed: BTreeMap::new(),
-        })
+        }
     }
 
     pub async fn run(self, shutdown: CancellationToken) {

@@ -75,7 +75,7 @@ impl LocalWorkers {
             folder: folder.clone(),
             allocator: options.allocator.clone(),
             memory_mib: Semaphore::new(mib(machine.memory_for_jobs_bytes()) as usize),
-            supervisor: Supervisor::new(options, folder)?,
+            supervisor: Supervisor::new(options, folder),
             slots: usize::from(options.slots.max(1)),
             running,
             rest: options.rest.clone(),
@@ -178,7 +178,7 @@ fn mib(bytes: u64) -> u32 {
 pub(crate) fn empty_folder(options: &crate::Options, name: &str) -> Result<PathBuf, crate::Error> {
     let folder = options.data_dir.join(name);
     let created = create_empty(&folder).and_then(|()| folder.canonicalize());
-    created.map_err(|source| crate::Error::Folders {
+    created.map_err(|source| crate::Error {
         data_dir: options.data_dir.clone(),
         source,
     })

@@ -49,7 +49,7 @@ pub async fn preflight(
     cache: Option<PathBuf>,
 ) -> Result<Preflight, Error> {
     let registry = options.registry.clone();
-    let launcher = Launcher::new(options)?;
+    let launcher = Launcher::new(options);
     let is_cached = match &cache {
         Some(cache) => copy(cache, &registry).await,
         None => false,

@@ -30,7 +30,7 @@ use node_render::gpu::pool::Sizing;
 use node_render::process::fork_server::{self, Role};
 use node_render::process::{
     End, FORK_SERVER_FLAG, Frames, Launcher, Mode, Options, PREPARE_FLAG, Parts, SUBCOMMAND,
-    Sharing, Supplier, TimeLimits,
+    Sharing, Spawner, Supplier, TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use node_storage::blob;
@@ -152,7 +152,7 @@ fn fixture(limits: Limits) -> Fixture {
 }
 
 fn launcher(dir: &Path, limits: Limits) -> Arc<Launcher> {
-    Arc::new(Launcher::new(options(dir, limits)).expect("a thread"))
+    Arc::new(Launcher::new(options(dir, limits)))
 }
 
 fn options(dir: &Path, limits: Limits) -> Options {
@@ -165,6 +165,7 @@ fn options(dir: &Path, limits: Limits) -> Options {
             nice: -10,
             ..limits
         },
+        spawner: Spawner::default(),
     }
 }
 
@@ -394,23 +395,27 @@ async fn the_attempts_are_real() {
 
 /// A forked worker has the same sandbox. Its error output says that it was forked.
 async fn forked_workers() {
-    let fixture = fixture(Limits::default());
+    // The job runner starts the fork server, and other services have their own launchers.
+    let mut fixture = fixture(Limits::default());
+    let options = options(fixture.dir.path(), Limits::default());
+    let runner = Launcher::new(options.clone());
+    fixture.launcher = Arc::new(Launcher::new(options));
     let is_forked = async || {
         let failure = fixture.failure("exit 3").await;
         failure.detail.contains("a forked worker's last words")
     };
-    fixture.launcher.stand_by();
+    runner.stand_by();
     let end = fixture.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
     // A file that is refused doesn't cost a new server, but a crash does.
     fixture.failure("fails").await;
     assert!(is_forked().await);
     assert!(!is_forked().await);
-    fixture.launcher.stand_by();
+    runner.stand_by();
     assert!(is_forked().await);
 
     // If the server has died, the task still runs.
-    fixture.launcher.stand_by();
+    runner.stand_by();
     assert_eq!(fixture.run("reports").await, End::Done(Output::Manifest));
     let threads = std::fs::read_dir("/proc/self/task").expect("listed");
     let children = threads.map(|thread| thread.expect("a thread").path().join("children"));

@@ -20,7 +20,7 @@ use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 use protocol::worker::{Output, PCM_FILE, Task};
 
-use crate::process::{self, Launcher};
+use crate::process::Launcher;
 
 /// Bytes of encoded audio per worker run: about ten minutes.
 const PART_BYTES: usize = 10 << 20;
@@ -74,18 +74,15 @@ impl Drop for DecodedAudio {
 }
 
 impl AudioCache {
-    pub(super) fn new(
-        options: &crate::Options,
-        origin: origin::Handle,
-    ) -> Result<Self, process::Error> {
+    pub(super) fn new(options: &crate::Options, origin: origin::Handle) -> Self {
         let folder = options.data_dir.join("scratch").join("sound");
-        Ok(Self {
+        Self {
             origin,
-            launcher: Launcher::new(options.process.clone())?,
+            launcher: Launcher::new(options.process.clone()),
             // Make the path absolute, because workers run in a different working directory.
             folder: std::path::absolute(&folder).unwrap_or(folder),
             known: VecDeque::new(),
-        })
+        }
     }
 
     /// The decoded audio of a generation. `None` if it has no audio or is too long.

@@ -30,11 +30,12 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use self::audio_cache::{AudioCache, DecodedAudio};
-use super::process;
 
 /// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_secs(2);
+const PAUSE: Duration = Duration::from_millis(50);
+/// Limits the rate of commits while videos arrive, each of which is compared with every recording.
+const PAUSE_PER_REPORT: Duration = Duration::from_millis(40);
 /// Delay before a failed search is retried.
 const RETRY: Duration = Duration::from_mins(5);
 /// Maximum expected difference between synchronised clocks. A waveform match that is further than
@@ -60,6 +61,8 @@ pub struct Service {
     moved: BTreeSet<VideoId>,
     /// How long the last poll took to read the recent videos.
     scan_time: Duration,
+    /// Number of recordings whose results the last poll committed.
+    reports: u32,
 }
 
 /// The data about a recording or a video that the comparison needs.
@@ -77,9 +80,10 @@ impl LeaderTask for Service {
     const NAME: &'static str = "audio sync";
 
     fn next(&self, _: &Handle) -> Next {
+        // After a migration, the whole library is recent.
+        let pause = (self.scan_time * 200).max(PAUSE_PER_REPORT * self.reports);
         Next::OnChange {
-            // After a migration, the whole library is recent.
-            pause: (self.scan_time * 200).clamp(PAUSE, TICK),
+            pause: pause.clamp(PAUSE, TICK),
             within: TICK,
         }
     }
@@ -91,18 +95,10 @@ impl LeaderTask for Service {
 }
 
 impl Service {
-    /// Creates the service.
-    ///
-    /// # Errors
-    /// The thread that starts workers cannot be created.
-    pub fn new(
-        options: &super::Options,
-        catalog: Handle,
-        origin: origin::Handle,
-    ) -> Result<Self, process::Error> {
-        Ok(Self {
+    pub fn new(options: &super::Options, catalog: Handle, origin: origin::Handle) -> Self {
+        Self {
             catalog,
-            audio_cache: AudioCache::new(options, origin)?,
+            audio_cache: AudioCache::new(options, origin),
             rest: options.rest.clone(),
             seen: BTreeMap::new(),
             compared: BTreeSet::new(),
@@ -110,7 +106,8 @@ impl Service {
             projects: BTreeMap::new(),
             moved: BTreeSet::new(),
             scan_time: Duration::ZERO,
-        })
+            reports: 0,
+        }
     }
 
     pub async fn run(self, shutdown: CancellationToken) {
@@ -134,6 +131,7 @@ impl Service {
 
     async fn search_all(&mut self) {
         let began = Instant::now();
+        self.reports = 0;
         self.detect_moves();
         if !self.is_on() {
             return;
@@ -195,6 +193,7 @@ impl Service {
                 matches.iter().filter(|it| it.is_sure).count(),
             );
             self.report_matches(recording, until, matches).await?;
+            self.reports += 1;
             info!(%recording, compared = videos.len(), found, sure, "finished matching an audio recording to videos");
         }
         self.compared

@@ -56,7 +56,7 @@ impl Service {
     /// Creates the service, and removes the unfinished units of an earlier process.
     ///
     /// # Errors
-    /// The data folder cannot be used, or no thread can be started.
+    /// The data folder cannot be used.
     pub fn new(
         options: &crate::Options,
         catalog: &raft::Handle,

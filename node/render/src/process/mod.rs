@@ -51,12 +51,13 @@ use self::group::{Ended, Group};
 use self::parts::Item;
 use self::pipes::{Events, StderrTail};
 use self::reuse::IdleWorkers;
-use self::spawner::{Child, Spawner};
+use self::spawner::Child;
 use self::starvation::Monitor;
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
 pub use self::parts::{Frames, Parts, Supplier};
 pub use self::reuse::Sharing;
+pub use self::spawner::Spawner;
 pub(crate) use self::starvation::is_cpu_busy;
 pub(crate) use self::supervisor::{Supervisor, disk_failure};
 pub use self::task_profile::{RunLimits, TimeLimits};
@@ -80,6 +81,8 @@ pub struct Options {
     pub registry: PathBuf,
     pub enforcement: Enforcement,
     pub limits: Limits,
+    /// Shared by all launchers with these options, so that they use one fork server.
+    pub spawner: Spawner,
 }
 
 /// Which worker runs a request.
@@ -126,8 +129,6 @@ pub enum End {
 pub enum Error {
     #[error("cannot start {}: {source}", program.display())]
     Spawn { program: PathBuf, source: io::Error },
-    #[error("cannot start the worker launcher thread: {0}")]
-    Thread(io::Error),
     #[error("cannot write the GStreamer plugin registry: {0}")]
     Registry(io::Error),
     #[error("the path {} is not UTF-8", .0.display())]
@@ -146,34 +147,27 @@ const SETUP_MAX: Duration = Duration::from_mins(2);
 /// Maximum output to read from a worker that runs without a request.
 const OUTPUT_MAX: u64 = 8 << 10;
 
-/// Starts workers. Dropping it kills those that are still running.
+/// Starts workers and supervises them.
 #[derive(Debug)]
 pub struct Launcher {
     options: Options,
     idle: IdleWorkers,
-    spawner: Spawner,
     contention: watch::Sender<Contention>,
     gstreamer: OnceLock<String>,
 }
 
 impl Launcher {
-    /// Creates a launcher.
-    ///
-    /// # Errors
-    /// The thread that starts workers cannot be created.
-    pub fn new(mut options: Options) -> Result<Self, Error> {
+    pub fn new(mut options: Options) -> Self {
         // Make the path absolute, because workers run in a different working directory.
         if let Ok(registry) = std::path::absolute(&options.registry) {
             options.registry = registry;
         }
-        let spawner = Spawner::new().map_err(Error::Thread)?;
-        Ok(Self {
+        Self {
             options,
             idle: IdleWorkers::default(),
-            spawner,
             contention: watch::Sender::default(),
             gstreamer: OnceLock::new(),
-        })
+        }
     }
 
     /// The GStreamer version that the first worker reported.
@@ -212,7 +206,7 @@ impl Launcher {
         self.write_registry(&fresh).await?;
         std::fs::rename(&fresh, &self.options.registry).map_err(Error::Registry)?;
         // It has loaded the old registry.
-        self.spawner.stop_fork_server();
+        self.options.spawner.stop_fork_server();
         Ok(())
     }
 
@@ -238,7 +232,7 @@ impl Launcher {
     pub fn stand_by(&self) {
         let mut command = command::confined(&self.options);
         command.arg(FORK_SERVER_FLAG);
-        self.spawner.keep_fork_server(command);
+        self.options.spawner.keep_fork_server(command);
     }
 
     /// Detects which sandbox features work on this machine, by starting a worker that only reports
@@ -541,7 +535,7 @@ impl Launcher {
         if matches!(&end, End::Failed(it) if it.class != FailureClass::Input) {
             // Crashes must not help to find the workers' memory layout, and the server's libraries
             // may no longer match the installed plug-ins.
-            self.spawner.stop_fork_server();
+            self.options.spawner.stop_fork_server();
         }
 
         match end {
@@ -597,7 +591,8 @@ impl Launcher {
             program: self.options.program.clone(),
             source,
         };
-        self.spawner.spawn(command, may_fork).await.map_err(failed)
+        let spawner = &self.options.spawner;
+        spawner.spawn(command, may_fork).await.map_err(failed)
     }
 
     /// The sandbox policy for the worker that runs `request`.

@@ -14,15 +14,15 @@ use super::fork_server::{ForkServer, Streams};
 use super::group::Group;
 use crate::cpu_policy::CpuPolicy;
 
-/// Spawns children from a dedicated thread that lives as long as this value.
+/// Spawns children from a dedicated thread that lives as long as this value and its clones.
 ///
 /// Children set `PR_SET_PDEATHSIG` to die with their parent. The kernel sends that signal when the
 /// spawning thread exits, and the async runtime's threads can exit at any time.
 ///
 /// They also inherit the thread's signal mask. Slurm and systemd signal every process of a job or
 /// service, and a child that died of it would fail its job before the node could release it.
-#[derive(Debug)]
-pub(super) struct Spawner {
+#[derive(Debug, Clone)]
+pub struct Spawner {
     orders: mpsc::Sender<Order>,
 }
 
@@ -39,8 +39,8 @@ pub(super) struct Child {
     pub(super) is_forked: bool,
 }
 
-impl Spawner {
-    pub(super) fn new() -> io::Result<Self> {
+impl Default for Spawner {
+    fn default() -> Self {
         // The channel is unbounded, but it holds at most two orders per slot.
         let (orders, received) = mpsc::channel::<Order>();
         std::thread::Builder::new()
@@ -55,10 +55,13 @@ impl Spawner {
                 for order in received {
                     order(&mut server);
                 }
-            })?;
-        Ok(Self { orders })
+            })
+            .expect("a node that runs its async runtime can start threads");
+        Self { orders }
     }
+}
 
+impl Spawner {
     /// Starts a child as the leader of a new process group. With `may_fork`, the fork server is used
     /// instead of `command` if possible.
     pub(super) async fn spawn(&self, command: Command, may_fork: bool) -> io::Result<Child> {
@@ -97,7 +100,7 @@ impl Spawner {
     }
 
     fn order(&self, order: impl FnOnce(&mut Option<ForkServer>) + Send + 'static) {
-        // The thread ends only when `self` is dropped.
+        // The thread ends only when all clones are dropped.
         drop(self.orders.send(Box::new(order)));
     }
 }

@@ -10,7 +10,7 @@ use protocol::job::Progress;
 use protocol::worker::Request;
 use tokio_util::sync::CancellationToken;
 
-use super::{End, Error, Launcher, Mode, RunLimits};
+use super::{End, Launcher, Mode, RunLimits};
 
 /// Interval for checking the free disk space while a worker writes.
 const DISK_CHECK: Duration = Duration::from_secs(5);
@@ -27,13 +27,13 @@ pub(crate) struct Supervisor {
 }
 
 impl Supervisor {
-    pub(crate) fn new(options: &crate::Options, folder: PathBuf) -> Result<Self, Error> {
-        Ok(Self {
-            launcher: Launcher::new(options.process.clone())?,
+    pub(crate) fn new(options: &crate::Options, folder: PathBuf) -> Self {
+        Self {
+            launcher: Launcher::new(options.process.clone()),
             folder,
             disk_reserve_bytes: options.disk_reserve_bytes,
             stall: options.stall,
-        })
+        }
     }
 
     /// Runs `request` with `budget`, and ends it if the free disk space drops below the reserve.

@@ -58,7 +58,7 @@ impl Inspector {
     pub fn new(options: &crate::Options, reader: Reader) -> Result<Self, crate::Error> {
         Ok(Self {
             folder: empty_folder(options, "inspect")?,
-            launcher: Arc::new(Launcher::new(options.process.clone())?),
+            launcher: Arc::new(Launcher::new(options.process.clone())),
             reader,
             turns: Arc::new(Semaphore::new(AT_ONCE)),
         })

@@ -158,14 +158,10 @@ impl Handle {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
-    #[error("cannot use {}: {source}", data_dir.display())]
-    Folders {
-        data_dir: PathBuf,
-        source: std::io::Error,
-    },
-    #[error(transparent)]
-    Process(#[from] process::Error),
+#[error("cannot use {}: {source}", data_dir.display())]
+pub struct Error {
+    pub(crate) data_dir: PathBuf,
+    pub(crate) source: std::io::Error,
 }
 
 /// The service that runs jobs.
@@ -230,19 +226,19 @@ impl Service {
     /// Creates the service, and removes unfinished results of an earlier process.
     ///
     /// # Errors
-    /// The data folder cannot be used, or no thread can be started.
+    /// The data folder cannot be used.
     pub fn new(
         options: Options,
         catalogue: raft::Handle,
         originals: blob::Fetcher,
     ) -> Result<(Self, Handle), Error> {
-        let outbox = Outbox::open(&options.data_dir).map_err(|source| Error::Folders {
+        let outbox = Outbox::open(&options.data_dir).map_err(|source| Error {
             data_dir: options.data_dir.clone(),
             source,
         })?;
         let context = AttemptContext {
             catalogue: catalogue.clone(),
-            supervisor: Supervisor::new(&options, outbox.scratch.clone())?,
+            supervisor: Supervisor::new(&options, outbox.scratch.clone()),
             outbox,
             handover: options.handover.clone(),
             origin: options.origin.clone(),

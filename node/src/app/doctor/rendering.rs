@@ -50,7 +50,7 @@ impl Trial {
             memory_bytes: None,
         };
         let options = render::options(config, node, scratch.path(), share, at_work);
-        let launcher = Launcher::new(options.process).map_err(|error| broken(&error))?;
+        let launcher = Launcher::new(options.process);
         let sandbox = launcher.level().await.map_err(|error| {
             failed(
                 format!("the worker sandbox does not work: {error}"),

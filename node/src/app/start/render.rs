@@ -51,10 +51,8 @@ pub(crate) fn start(
     }
     let origin = &origin.as_class(node_storage::bandwidth::Class::Proxy);
     options.origin = Some(origin.clone());
-    let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
-        .context("cannot initialise version comparison")?;
-    let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone())
-        .context("cannot initialise audio sync")?;
+    let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone());
+    let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone());
     let (jobs, runner) =
         node_render::Service::new(options.clone(), catalog.clone(), core.originals.clone())
             .context("cannot initialise rendering")?;
@@ -145,6 +143,7 @@ pub(crate) fn options(
                 config::Sandbox::BestEffort => node_render::sandbox::Enforcement::BestEffort,
             },
             limits,
+            spawner: node_render::process::Spawner::default(),
         },
         slots,
         allocator: node_render::Allocator::new(machine),

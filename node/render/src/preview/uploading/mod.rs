@@ -134,7 +134,7 @@ impl Service {
     /// Creates the service, and removes files left by an earlier process.
     ///
     /// # Errors
-    /// The data folder cannot be used, or no thread can be started.
+    /// The data folder cannot be used.
     pub fn new(
         options: &crate::Options,
         catalog: raft::Handle,
