@@ -66,6 +66,8 @@ rules! {
     starts_new_clusters = 7,
     /// A node that refuses a connection gives the reason as a QUIC close code.
     has_refusal_codes = 7,
+    /// The placeholder video of an audio file is rendered in long pieces.
+    has_long_placeholder_pieces = 7,
 
     // `apply` reaches the code of this crate that asks for these.
     /// Images, more file types, and files in ordinary folders such as `Audio` are imported.

@@ -36,6 +36,8 @@ pub(crate) use renditions::{fit, stringout_renditions};
 const NODES_PER_GPU_MAX: u64 = 4;
 /// The number of workers that a pool without a limit is assumed to grow to.
 const UNLIMITED_POOL_WORKERS: u32 = 300;
+/// A segment of an audio file's placeholder video takes less time to encode than a job takes to start.
+const SEGMENTS_PER_PLACEHOLDER_PIECE: u64 = 50;
 
 /// The machines that a video is planned for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
@@ -107,7 +109,11 @@ fn generation(
         // Pools don't shorten segments, because that would change the renditions for workers that
         // may never start.
         segment_frames = shared_segment(track.frames, gop_frames, segment_frames, renderers.nodes);
-        shared_piece(track.frames.div_ceil(segment_frames.into()), nodes)
+        if probe.is_audio() && level.has_long_placeholder_pieces() {
+            SEGMENTS_PER_PLACEHOLDER_PIECE
+        } else {
+            shared_piece(track.frames.div_ceil(segment_frames.into()), nodes)
+        }
     } else {
         // Use a single piece. Without seekable keyframes, each piece would have to decode
         // everything before it.
@@ -307,6 +313,7 @@ fn narrow(value: u64) -> u32 {
 #[cfg(test)]
 pub(crate) mod tests {
     use protocol::media::FrameRate;
+    use protocol::media::probe::VideoTrack;
     use testkit::probe::ProbeBuilder;
 
     use super::*;
@@ -330,6 +337,18 @@ pub(crate) mod tests {
             planned.pieces.len()
         };
         assert_eq!((pieces(true), pieces(false)), (8, 1));
+    }
+
+    #[test]
+    fn an_audio_file_has_few_pieces() {
+        let pieces = |seconds: u64, level| {
+            let mut probe = probe();
+            probe.video = VideoTrack::plain(rate(25, 1), seconds * 1_000_000_000);
+            planned(&probe, Renderers::default(), level).pieces.len()
+        };
+        let levels = [FormatLevel::THIRD, FormatLevel::NEWEST];
+        assert_eq!(levels.map(|level| pieces(15, level)), [4, 1]);
+        assert_eq!(levels.map(|level| pieces(3600, level)), [303, 15]);
     }
 
     #[test]
