@@ -1,6 +1,7 @@
 //! Chains the steps that convert rows of samples to sRGB.
 
 use std::fmt;
+use std::sync::OnceLock;
 
 use pixels::colour::Step;
 use protocol::preset::Lut;
@@ -45,7 +46,13 @@ pub struct Converter {
     /// Converts to the primaries that `output` expects.
     primaries: Primaries,
     output: Output,
+    /// Replaces all steps if they treat each channel alone. Indexed by the bit depth of integers, or
+    /// by 0 for half floats.
+    codes: [OnceLock<Box<Codes>>; 17],
 }
+
+/// The result for every 16-bit sample.
+type Codes = [u8; 1 << 16];
 
 /// Converts samples to the colour space of the grade, and applies it.
 struct Grading {
@@ -107,6 +114,7 @@ impl Converter {
             decoder: Decoder::new(curve),
             primaries: Primaries::new(source, target),
             output,
+            codes: Default::default(),
         })
     }
 
@@ -131,7 +139,37 @@ impl Converter {
 
     #[inline(never)]
     fn convert_to_rgb(&self, row: Row<'_>, out: &mut [[u8; 3]]) {
-        self.convert_chunks(row, out);
+        let Some((codes, [red, green, blue])) = self.codes_for(row) else {
+            return self.convert_chunks(row, out);
+        };
+        for (pixel, ((red, green), blue)) in out.iter_mut().zip(red.iter().zip(green).zip(blue)) {
+            *pixel = [red, green, blue].map(|sample| codes[usize::from(*sample)]);
+        }
+    }
+
+    /// The table for the samples of `row` and its planes, unless the steps mix the channels.
+    fn codes_for<'a>(&self, row: Row<'a>) -> Option<(&Codes, [&'a [u16]; 3])> {
+        let Primaries { clip, matrix } = &self.primaries;
+        let mixes = self.grading.is_some() || clip.is_some() || matrix.is_some();
+        let (planes, bits) = match row {
+            _ if mixes || !matches!(self.output, Output::Plain) => return None,
+            Row::F32(_) => return None,
+            Row::F16(planes) => (planes, 0),
+            Row::Integer { planes, bits } => (planes, bits.clamp(1, 16)),
+        };
+
+        let codes = self.codes[usize::from(bits)].get_or_init(|| {
+            let samples: Vec<u16> = (0..=u16::MAX).collect();
+            let planes = [&samples[..]; 3];
+            let greys = match bits {
+                0 => Row::F16(planes),
+                _ => Row::Integer { planes, bits },
+            };
+            let mut pixels = vec![[0; 3]; samples.len()];
+            self.convert_chunks(greys, &mut pixels);
+            Box::new(std::array::from_fn(|sample| pixels[sample][0]))
+        });
+        Some((codes, planes))
     }
 
     #[inline(never)]

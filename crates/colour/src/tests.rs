@@ -113,6 +113,24 @@ fn srgb_is_unchanged_by_every_built_in_view() {
     }
 }
 
+/// Only RGB pixels come from one table, where the colour space allows that.
+#[test]
+fn one_table_gives_the_same_colours_as_the_steps() {
+    let samples: Vec<u16> = (0..1100).chain((0..=u16::MAX).step_by(29)).collect();
+    let planes = [0, 1100, 2200].map(|start| &samples[start..]);
+
+    for space in ColourSpace::ALL {
+        let converter = converter(space, View::Srgb);
+        let integers = [8, 10, 16].map(|bits| Row::Integer { planes, bits });
+        for row in integers.into_iter().chain([Row::F16(planes)]) {
+            let (mut rgb, mut rgba) = ([[0; 3]; 1100], [[0; 4]; 1100]);
+            converter.convert(row, &mut rgb);
+            converter.convert(row, &mut rgba);
+            assert_eq!(rgb, rgba.map(|[r, g, b, _]| [r, g, b]), "{space:?}");
+        }
+    }
+}
+
 #[test]
 fn nan_and_negative_values_are_black_and_infinity_is_white() {
     let floats = [f32::NAN, f32::NEG_INFINITY, -1.0, f32::INFINITY];
