@@ -22,7 +22,7 @@ use crate::base::pipeline::{Pipeline, Running, app_sink, chain, internal};
 use crate::decode::{self, Deinterlace, VideoDecoder};
 use crate::jobs::ladder::no_frames;
 use crate::source::Input;
-use crate::stage::{self, Request};
+use crate::stage::{self, JPEG, Request, Settings};
 use crate::write::output::Output;
 
 /// Number of consecutive frames (ten seconds) to decode if all keyframes are blank or the file is
@@ -42,13 +42,19 @@ pub(crate) fn run(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let frame = choose_frame(task, input)?;
+    let mut frame = choose_frame(task, input)?;
     let size = task.probe.video.display.even();
-    let colour = stage::rendition_colour(&task.probe.video);
+    let mut colour = stage::rendition_colour(&task.probe.video);
     let total = (task.widths.len() * FORMATS.len()) as u64;
     let mut stills = Vec::new();
-    for &width in &task.widths {
+
+    // Each poster is scaled from the next larger one, so the full frame is read only once.
+    let mut widths = task.widths.clone();
+    widths.sort_unstable_by_key(|width| width_limit(size, *width));
+    for width in widths.into_iter().rev() {
         let resolution = fit_width(size, width_limit(size, width));
+        let scale = Settings::scale(colour, resolution, VideoFormat::I420).with_colour(JPEG);
+        (frame, colour) = (stage::convert(&scale, &frame)?, JPEG);
         for format in FORMATS {
             let image = image::encode(&frame, colour, resolution, format)?;
             let stem = format!("thumb-{width}");
@@ -60,6 +66,8 @@ pub(crate) fn run(
             progress(stills.len() as u64, total);
         }
     }
+    stills.sort_by_key(|still| still.width_class);
+
     let raw = crate::jobs::probe::raw::of(Path::new(input), &task.probe)?;
     let raw = serde_json::to_vec(&raw).map_err(|error| internal(&error.to_string()))?;
     Ok(Manifest {
