@@ -50,7 +50,17 @@ impl Pipeline {
 }
 
 /// Links two elements. A demuxer is linked later, by the first of its pads that fits.
-fn link(from: &gst::Element, to: &gst::Element) -> Result<(), Failure> {
+pub(super) fn link(from: &gst::Element, to: &gst::Element) -> Result<(), Failure> {
+    // By default, each link queries the caps of the whole chain, which costs a short job more than
+    // its frames. They are negotiated when data flows anyway.
+    if let Some((source, sink)) = from.static_pad("src").zip(to.static_pad("sink")) {
+        let checks = gst::PadLinkCheck::HIERARCHY | gst::PadLinkCheck::TEMPLATE_CAPS;
+        let linked = source.link_full(&sink, checks);
+        return linked
+            .map(drop)
+            .map_err(|error| invalid(&format!("{} and {}: {error}", from.name(), to.name())));
+    }
+
     let is_dynamic =
         |template: &gst::PadTemplate| template.presence() == gst::PadPresence::Sometimes;
     if !from.pad_template_list().iter().any(is_dynamic) {

@@ -8,6 +8,7 @@ use gst::prelude::*;
 use parking_lot::Mutex;
 use protocol::failure::Failure;
 
+use super::build::link;
 use super::failure::classify;
 use super::{FailureSlot, Pipeline, internal, pad_of, undecodable};
 use crate::base::cpu_wait::Timeout;
@@ -75,9 +76,8 @@ impl Running {
     fn add_source(&self, source: &gst::Element, entry: &str) -> Result<(), Failure> {
         let entry = self.element(entry)?;
         let added = self.pipeline.add(source);
-        added
-            .and_then(|()| source.link(&entry))
-            .map_err(|error| internal(&error.to_string()))
+        added.map_err(|error| internal(&error.to_string()))?;
+        link(source, &entry)
     }
 
     /// Calls `push` on a separate thread once the pipeline starts, and then ends `sources`. A push
