@@ -60,8 +60,9 @@ async function aliasing({ file, resolution: { width, height } }, amplitude) {
   const isResolved = (start, size) => Math.abs(start + TILE / 2 - size / 2) < radius + TILE / 2;
 
   let worst = 0;
-  for (let top = 0; top + TILE <= height; top += TILE) {
-    for (let left = 0; left + TILE <= width; left += TILE) {
+  // The outer tiles are left out, because a filter repeats the pixels at the edge.
+  for (let top = TILE; top + 2 * TILE <= height; top += TILE) {
+    for (let left = TILE; left + 2 * TILE <= width; left += TILE) {
       if (isResolved(left, width) && isResolved(top, height)) continue;
       const level = (at) => luma.readUInt16LE(2 * ((top + Math.floor(at / TILE)) * width + left + (at % TILE)));
       worst = Math.max(worst, mean(Array.from({ length: TILE ** 2 }, (_, at) => (level(at) - 512) ** 2)));

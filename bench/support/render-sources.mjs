@@ -56,8 +56,10 @@ async function cached(file, make) {
 /** A camera source repeats its first two seconds, because encoding UHD is slow. */
 const LOOP_SECONDS = 2;
 const grainy = (size) => `trim=start_frame=280,scale=${size}:flags=lanczos,noise=alls=5:allf=t`;
-/** Nine frames side by side, at their own resolution. */
-const SHARP = "trim=start_frame=280,scale=1280:720,unsharp=5:5:1.5,tile=3x3:overlap=8,noise=alls=5:allf=t";
+/** Small frames side by side, with more detail than the ProRes decoder accepts for half size. */
+const SHARP =
+  "trim=start_frame=280,scale=480:270:flags=lanczos,unsharp=5:5:1.5,tile=8x8:overlap=63,noise=alls=5:allf=t";
+const HANDS = "crop=320:180:320:140,scale=960:540:flags=lanczos,tile=4x4:overlap=15,noise=alls=3:allf=t";
 const still = (size, filters) => `trim=end_frame=1,scale=${size},${filters},loop=-1:1`;
 /** Its frequency rises from zero in the centre to the Nyquist frequency at the left and right edges. */
 const zonePlate = (amplitude) =>
@@ -87,9 +89,10 @@ export const CAMERA_SOURCES = {
   dci: camera("DCI 4K ProRes HQ", PRORES_HQ, { image: grainy("4096:2160") }),
   4444: camera("UHD ProRes 4444", "-pix_fmt yuv444p10le -c:v prores_aw -profile:v 4"),
   "50p": camera("UHD 10-bit HEVC, 50p", hevc(200, 50), { rate: 50 }),
-  skin: camera("skin", PRORES_HQ, { footage: "cup.mp4", image: "scale=3840:2160:flags=lanczos,noise=alls=3:allf=t" }),
+  skin: camera("skin", PRORES_HQ, { footage: "cup.mp4", image: HANDS }),
   zones: camera("zone plate", PRORES_HQ, { image: zonePlate(400), amplitude: 400 }),
-  "faint-zones": camera("faint zone plate", PRORES_HQ, { image: zonePlate(100), amplitude: 100 }),
+  // Unlike the one above, it has so little contrast that it is decoded at half size.
+  "faint-zones": camera("faint zone plate", PRORES_HQ, { image: zonePlate(50), amplitude: 50 }),
   chart: camera("colour chart", PRORES_HQ, { image: CHART }),
 };
 

@@ -26,10 +26,14 @@ import { checkQuality } from "../../support/proxy-quality.mjs";
 import { CAMERA_SOURCES, cameraFile } from "../../support/render-sources.mjs";
 import { decodeInSlices, encodeInSlices } from "../../support/tuned-ffmpeg.mjs";
 
-const prores = (profile) => ({ format: "yuv422p10le", encoder: `-c:v prores_aw -profile:v ${profile}` });
-const X264 = { format: "yuv420p", encoder: "-c:v libx264 -preset veryfast -crf 18 -bf 2", audio: "aac" };
+const prores = (profile) => ({
+  format: "yuv422p10le",
+  rgb: "gbrp10le",
+  encoder: `-c:v prores_aw -profile:v ${profile}`,
+});
+const X264 = { format: "yuv420p", rgb: "rgb24", encoder: "-c:v libx264 -preset veryfast -crf 18 -bf 2", audio: "aac" };
 
-/** Each is the name of a preset, except for the subclip. `format`, `encoder` and `audio` are for ffmpeg. */
+/** Each is the name of a preset, except for the subclip. All but the title is for ffmpeg. */
 const OUTPUTS = {
   proxy: { title: "540-line ProRes Proxy", ...prores(0) },
   "proxy-65": { title: "540-line ProRes Proxy, 65-point LUT", ...prores(0) },
@@ -114,13 +118,13 @@ async function reelmesh(node, jobs, output) {
   return result;
 }
 
-/** ffmpeg's fastest order: one step scales and converts to RGB, so that the LUT gets the fewest pixels. */
+/** ffmpeg's fastest order: it scales first, so that the conversions and the LUT get the fewest pixels. */
 function filters({ resolution }, output) {
-  const [{ format }, { lut, burn_in }] = [OUTPUTS[output], PRESETS[output] ?? {}];
+  const [{ format, rgb }, { lut, burn_in }] = [OUTPUTS[output], PRESETS[output] ?? {}];
   if (!lut) return `format=${format}`;
 
-  const rgb = `scale=${resolution.width}:${resolution.height},format=${format.includes("10") ? "gbrp10le" : "gbrp"}`;
-  const graded = `${rgb},lut3d=${luts[lut]}:interp=tetrahedral,scale=out_color_matrix=bt709,format=${format}`;
+  const scaled = `scale=${resolution.width}:${resolution.height},format=${format}`;
+  const graded = `${scaled},scale,format=${rgb},lut3d=${luts[lut]}:interp=tetrahedral,scale=out_color_matrix=bt709,format=${format}`;
   const text = "drawtext=fontsize=36:fontcolor=white:box=1:boxcolor=black@0.5:y=h-80";
   return burn_in ? `${graded},${text}:x=40:text=A001C001,${text}:x=w-300:r=25:timecode='00\\:00\\:00\\:00'` : graded;
 }
