@@ -140,7 +140,9 @@ impl Part {
         }
 
         let mut hashers = Hashers::new();
-        read_blocks(&mut file, |block| hashers.update(block)).await?;
+        if is_file {
+            read_blocks(&mut file, |block| hashers.update(block)).await?;
+        }
         let mut temporary = TempPath::try_from_path(temporary)?;
         temporary.disable_cleanup(partials.is_some());
 

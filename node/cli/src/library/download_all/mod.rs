@@ -42,7 +42,7 @@ const LAYOUT: Layout = Layout {
 
 const ORIGINALS: &str = "originals";
 const METADATA: &str = "metadata";
-/// Number of videos whose comments are fetched concurrently.
+/// Number of videos whose details or comments are fetched concurrently.
 const PARALLEL: usize = 8;
 /// Number of videos whose originals are downloaded before their metadata.
 const BATCH: usize = 32;
@@ -215,17 +215,21 @@ impl Export<'_> {
     }
 
     /// Fetches those of the `files`, which are given with their names, that haven't been handled.
-    async fn fetch_unseen(&mut self, files: Vec<(VideoId, String)>) -> Result<Vec<Item>, Error> {
+    async fn fetch_unseen(
+        &mut self,
+        mut files: Vec<(VideoId, String)>,
+    ) -> Result<Vec<Item>, Error> {
+        files.retain(|(id, _)| self.seen.insert(*id));
+        let client = self.client;
+        let fetch =
+            async |id: VideoId| client.fetch_with_retry(&format!("/videos/{id}"), &[]).await;
+
         let mut items = Vec::new();
-        for (id, name) in files {
-            if self.seen.insert(id) {
-                let fields = self
-                    .client
-                    .fetch_with_retry(&format!("/videos/{id}"), &[])
-                    .await;
-                let fields = self
-                    .report
-                    .check(&name, Some(id), fields.map_err(Failure::from))?;
+        for chunk in files.chunks(PARALLEL) {
+            let fetched = join_all(chunk.iter().map(|(id, _)| fetch(*id))).await;
+            for ((id, name), fields) in chunk.iter().zip(fetched) {
+                let fields = fields.map_err(Failure::from);
+                let fields = self.report.check(name, Some(*id), fields)?;
                 items.extend(fields.map(parse).transpose()?);
             }
         }

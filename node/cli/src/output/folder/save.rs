@@ -7,6 +7,7 @@ use api_types::library::download::{Download, DownloadList};
 use futures::StreamExt as _;
 use serde::Serialize;
 use serde_json::json;
+use tokio::sync::Semaphore;
 
 use super::{Conflicts, Folder, Presence, inspect};
 use crate::client::Client;
@@ -19,6 +20,9 @@ use crate::{Error, Kind, table};
 
 /// Downloads at a time, so that some receive data while others wait for the disk.
 const PARALLEL: usize = 4;
+/// The same for small files, which mostly wait for round trips and share their disk commits.
+const SMALL_PARALLEL: usize = 16;
+const SMALL_BYTES: u64 = 1 << 20;
 
 /// A file that is in the folder.
 #[derive(Debug)]
@@ -98,13 +102,14 @@ impl Folder {
             can_replace: self.conflicts == Conflicts::Replace,
             folders: Rc::clone(&self.folders),
             partials: self.journal.is_some().then(|| self.partial_folder()),
+            large: Semaphore::new(PARALLEL),
         };
         let jobs = files.iter().zip(found).enumerate();
         let jobs = futures::stream::iter(jobs).map(|(index, ((key, file), presence))| {
             let saved = Box::pin(sink.save(key, file, presence));
             async move { (index, saved.await) }
         });
-        let mut jobs = jobs.buffer_unordered(PARALLEL);
+        let mut jobs = jobs.buffer_unordered(SMALL_PARALLEL);
 
         let mut results = Vec::new();
         while let Some((index, result)) = jobs.next().await {
@@ -172,6 +177,7 @@ struct Sink<'a> {
     folders: Rc<NewFolders>,
     /// The folder in which incomplete files stay after a failure.
     partials: Option<PathBuf>,
+    large: Semaphore,
 }
 
 impl Sink<'_> {
@@ -193,6 +199,8 @@ impl Sink<'_> {
             presence => presence,
         };
 
+        let is_large = file.size_bytes > SMALL_BYTES;
+        let _turn = self.large.acquire_many(is_large.into()).await;
         let mut part = self.download(key, file).await?;
         part.sync_in_background().await?;
         let digest = part.digest();
