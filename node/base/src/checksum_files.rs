@@ -68,6 +68,22 @@ impl ChecksumEntry {
         hash.and_then(|(algorithm, _)| mhl::name(*algorithm))
             .or_else(|| self.size_bytes.map(|_| "size"))
     }
+
+    /// Compares the entry with the hash of the whole file.
+    ///
+    /// # Errors
+    /// [`Error::Mismatch`] with both values.
+    pub fn check(&self, hasher: &Hasher) -> Result<(), Error> {
+        match &self.hash {
+            Some((algorithm, expected)) if *expected != hasher.text() => Err(Error::Mismatch {
+                list: self.list.display().to_string(),
+                what: mhl::name(*algorithm).unwrap_or("hash"),
+                expected: expected.clone(),
+                found: hasher.text(),
+            }),
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Returns the folder that the checksum file at `path` describes, or `None` if `path` is not a
@@ -397,18 +413,17 @@ impl Error {
 pub fn compare(path: &Path, expected: &ChecksumEntry) -> Result<(), Error> {
     let mut file = File::open(path)?;
     let size_bytes = file.metadata()?.len();
-    let list = expected.list.display().to_string();
-    if let Some(expected) = expected.size_bytes
-        && expected != size_bytes
+    if let Some(expected_bytes) = expected.size_bytes
+        && expected_bytes != size_bytes
     {
         return Err(Error::Mismatch {
-            list,
+            list: expected.list.display().to_string(),
             what: "size in bytes",
-            expected: expected.to_string(),
+            expected: expected_bytes.to_string(),
             found: size_bytes.to_string(),
         });
     }
-    let Some((algorithm, expected)) = &expected.hash else {
+    let Some((algorithm, _)) = &expected.hash else {
         return Ok(());
     };
     let mut hasher = Hasher::new(*algorithm);
@@ -416,20 +431,10 @@ pub fn compare(path: &Path, expected: &ChecksumEntry) -> Result<(), Error> {
     loop {
         let read = file.read(&mut buffer)?;
         if read == 0 {
-            break;
+            return expected.check(&hasher);
         }
         hasher.update(&buffer[..read]);
     }
-    let found = hasher.text();
-    if found == *expected {
-        return Ok(());
-    }
-    Err(Error::Mismatch {
-        list,
-        what: mhl::name(*algorithm).unwrap_or("hash"),
-        expected: expected.clone(),
-        found,
-    })
 }
 
 #[cfg(test)]

@@ -90,6 +90,9 @@ pub struct Open {
     pub sequence: Option<VideoId>,
     #[since(5)]
     pub intake: Option<Box<Intake>>,
+    /// The algorithm of the file's entry in a checksum file, such as `md5`.
+    #[since(7)]
+    pub digest: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

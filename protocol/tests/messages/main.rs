@@ -108,7 +108,13 @@ fn upload_requests(golden: &mut Golden) {
         project: None,
         sequence: None,
         intake: None,
+        digest: None,
     };
+    let listed = upload::Open {
+        digest: Some("md5".to_owned()),
+        ..open.clone()
+    };
+    golden.check("upload_request_open_digest", &Request::Open(listed));
     let known = upload::Known {
         hash: hash(),
         size_bytes: 1 << 33,

@@ -15,16 +15,20 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use protocol::error_code::ErrorCode;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{
-    ANSWER_MAX, Answer, CHUNK_SIZE, Finish, Known, NodeUploadStatus, Open, Opened, PROOF_LABEL,
-    Put, QueryStatus, Refused, Request,
+    ANSWER_MAX, Answer, CHUNK_SIZE, ChunkHash, Finish, Known, NodeUploadStatus, Open, Opened,
+    PROOF_LABEL, Put, QueryStatus, Refused, Request,
 };
 use quinn::Connection;
+use tokio::sync::Mutex;
 use tokio::task::JoinSet;
+use tokio::task::coop::unconstrained;
 
+use crate::checksum_files;
 use crate::runtime::blocking;
 pub use source::Source;
 use transport::stream::{self, read_frame, write_frame_at};
@@ -53,6 +57,8 @@ pub enum Error {
     Read { path: PathBuf, source: io::Error },
     #[error("{0} changed during the upload; upload it again")]
     Changed(PathBuf),
+    #[error("{0} was not uploaded: {1}")]
+    Checksum(PathBuf, Box<checksum_files::Error>),
     /// The node refused the request.
     #[error("{0}")]
     Refused(#[from] Refused),
@@ -72,7 +78,7 @@ impl Error {
         match self {
             Self::Broken(_) | Self::Elsewhere { .. } => true,
             Self::Refused(refused) => refused.code.is_retryable(),
-            Self::Read { .. } | Self::Changed(_) | Self::Protocol => false,
+            Self::Read { .. } | Self::Changed(_) | Self::Checksum(..) | Self::Protocol => false,
         }
     }
 }
@@ -295,6 +301,8 @@ async fn open_at(
     begin: Begin,
     location: Option<CardLocation>,
 ) -> Result<Opened, Error> {
+    let algorithm = source.checksum_algorithm();
+    let algorithm = algorithm.filter(|_| level(connection) > FormatLevel::SIXTH);
     let request = Request::Open(Open {
         key: source.key(),
         filename: source.filename().to_owned(),
@@ -307,6 +315,7 @@ async fn open_at(
         project: source.project,
         sequence: source.sequence,
         intake: source.intake.clone(),
+        digest: algorithm.map(|algorithm| algorithm.wire_name().to_owned()),
     });
     match ask(connection, &request).await? {
         Answer::Opened(opened)
@@ -347,7 +356,9 @@ async fn send_missing(
     let missing = blocking(move || shared.in_order(missing)).await;
     let missing: Arc<[u32]> = missing.into();
     let next = Arc::new(AtomicU32::new(0));
+    let in_order = Arc::new(Mutex::new(()));
     let stream = || {
+        let in_order = Arc::clone(&in_order);
         let (connection, source) = (connection.clone(), Arc::clone(source));
         let (missing, next) = (Arc::clone(&missing), Arc::clone(&next));
         let (upload, on_event) = (opened.upload, Arc::clone(on_event));
@@ -359,8 +370,8 @@ async fn send_missing(
                 let Some(&index) = missing.get(turn) else {
                     return Ok::<(), Error>(());
                 };
-                let shared = Arc::clone(&source);
-                let (hash, bytes) = blocking(move || shared.chunk(index)).await?;
+                let is_last = turn + 1 == missing.len();
+                let (hash, bytes) = read_chunk(&source, index, is_last, &in_order).await?;
                 let length = source.layout().length(index);
                 let put = Put {
                     upload,
@@ -397,6 +408,33 @@ async fn send_missing(
             }
         }
     }
+}
+
+/// Chunks are read in parallel, but a checksum needs them in order, which the fair lock `in_order`
+/// restores. The last chunk is returned only if the checksum matches.
+async fn read_chunk(
+    source: &Arc<Source>,
+    index: u32,
+    is_last: bool,
+    in_order: &Mutex<()>,
+) -> Result<(ChunkHash, Bytes), Error> {
+    let shared = Arc::clone(source);
+    let read = blocking(move || shared.chunk(index));
+    if source.checksum_algorithm().is_none() {
+        return read.await;
+    }
+
+    // An exhausted task budget would make the lock yield before this task has joined its queue.
+    let (_turn, read) = tokio::join!(unconstrained(in_order.lock()), read);
+    let (source, (hash, bytes)) = (Arc::clone(source), read?);
+    blocking(move || {
+        source.add_to_checksum(index, &bytes);
+        if is_last {
+            source.check_checksum(&|_| ())?;
+        }
+        Ok((hash, bytes))
+    })
+    .await
 }
 
 /// Waits for `work` as long as the connection keeps sending data. On a slow link, a chunk is queued

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::UNIX_EPOCH;
 
 use bytes::Bytes;
+use media::checksum::{Algorithm, Hasher};
 use parking_lot::Mutex;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId, VideoId};
@@ -21,6 +22,7 @@ use protocol::upload::{
 
 use super::pack::Pack;
 use super::{Error, STREAMS};
+use crate::checksum_files::ChecksumEntry;
 use crate::platform::FileExt as _;
 
 /// Threads that hash a file before sending: one cannot keep up with a fast disk.
@@ -52,9 +54,18 @@ pub struct Source {
     pub(super) sequence: Option<VideoId>,
     /// Hashes of the chunks that have been read so far.
     hashes: Mutex<Vec<Option<ChunkHash>>>,
+    checksum: Option<Checksum>,
     buffers: Arc<Buffers>,
     /// Total size of the chunks that have started sending, including resends.
     pub(super) sent_bytes: AtomicU64,
+}
+
+/// A comparison with a checksum file, which uses the chunks that are read for the upload.
+#[derive(Debug)]
+struct Checksum {
+    entry: ChecksumEntry,
+    /// The number of chunks that it has hashed, from the start of the file.
+    hashed: Mutex<(u32, Hasher)>,
 }
 
 #[derive(Debug)]
@@ -218,9 +229,49 @@ impl Source {
             intake: None,
             sequence: None,
             hashes: Mutex::new(vec![None; layout.chunks() as usize]),
+            checksum: None,
             buffers: Arc::default(),
             sent_bytes: AtomicU64::new(0),
         }
+    }
+
+    /// Makes the upload fail before its last chunk is sent, unless the file has the hash of `entry`.
+    pub fn expect(&mut self, entry: ChecksumEntry) {
+        let hasher = entry.hash.as_ref().map(|hash| Hasher::new(hash.0));
+        self.checksum = hasher.map(|hasher| Checksum {
+            entry,
+            hashed: Mutex::new((0, hasher)),
+        });
+    }
+
+    pub(super) fn checksum_algorithm(&self) -> Option<Algorithm> {
+        Some(self.checksum.as_ref()?.entry.hash.as_ref()?.0)
+    }
+
+    /// Adds a chunk to the checksum if it is the next one. Otherwise it is read again at the end.
+    pub(super) fn add_to_checksum(&self, index: u32, bytes: &[u8]) {
+        if let Some(checksum) = &self.checksum {
+            let (count, hasher) = &mut *checksum.hashed.lock();
+            if *count == index {
+                hasher.update(bytes);
+                *count += 1;
+            }
+        }
+    }
+
+    /// Hashes the chunks that the checksum lacks, and compares it. Blocks.
+    pub(super) fn check_checksum(&self, on_progress: &dyn Fn(u64)) -> Result<(), Error> {
+        let Some(Checksum { entry, hashed }) = &self.checksum else {
+            return Ok(());
+        };
+        let count = hashed.lock().0;
+        for index in count..self.layout.chunks() {
+            self.add_to_checksum(index, &self.chunk(index)?.1);
+            on_progress(self.layout.offset(index + 1).min(self.size_bytes()));
+        }
+
+        let checked = entry.check(&hashed.lock().1);
+        checked.map_err(|error| Error::Checksum(self.path.clone(), Box::new(error)))
     }
 
     /// Reads the first and last chunk, and derives the key of the file called `name`.
@@ -308,6 +359,7 @@ impl Source {
         };
 
         let (_, bytes) = self.chunk(index)?;
+        self.add_to_checksum(index, &bytes);
         let skipped = usize::try_from(offset % u64::from(CHUNK_SIZE)).unwrap_or_default();
         let rest = bytes.slice(skipped..);
         self.sent_bytes
@@ -363,6 +415,9 @@ impl Source {
 
     /// Hashes the chunks that have not been read yet, and reports progress. Blocks.
     fn hash_all(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<(), Error> {
+        if self.checksum.is_some() {
+            return self.check_checksum(on_progress);
+        }
         let (next, done) = (AtomicU32::new(0), AtomicU64::new(0));
         let work = || {
             loop {
@@ -407,7 +462,7 @@ impl Source {
     /// # Errors
     /// The file cannot be read, or has changed.
     pub fn whole_hash(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<BlobHash, Error> {
-        if let Some(hash) = self.hash {
+        if let Some(hash) = self.hash.filter(|_| self.checksum.is_none()) {
             on_progress(self.size_bytes());
             return Ok(hash);
         }

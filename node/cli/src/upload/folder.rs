@@ -11,7 +11,7 @@ use node_base::upload_client::Finished;
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::name::folded;
 use protocol::upload::card::{CardLocation, split};
-use protocol::upload::{Detect, Intake};
+use protocol::upload::{CHUNK_SIZE, Detect, Intake};
 use serde_json::{Value, json};
 
 use super::choices::Choices;
@@ -74,6 +74,18 @@ impl Item {
             was_sent: false,
             storage: None,
         })
+    }
+
+    /// Its checksum, if that is verified during the upload, so that the file is read only once. A
+    /// file that is small, was already read or has the wrong size is verified first.
+    pub(super) fn streamed_checksum(&self) -> Option<&ChecksumEntry> {
+        let size_bytes = self.size_bytes.filter(|size| *size > CHUNK_SIZE.into())?;
+        let is_new = self.hash.is_none() && !self.is_shot_audio;
+        let entry = self
+            .checksum
+            .as_ref()
+            .filter(|it| is_new && it.hash.is_some());
+        entry.filter(|it| it.size_bytes.is_none_or(|size| size == size_bytes))
     }
 
     /// Whether it is a grade file that the node pairs with its media.

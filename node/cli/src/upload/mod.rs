@@ -483,7 +483,7 @@ async fn one(
 ) -> Result<(VideoId, bool), Error> {
     let turn = turns.sending.acquire().await;
     let path = item.path.as_path();
-    if let Some(checksum) = item.checksum.clone() {
+    if let (Some(checksum), None) = (item.checksum.clone(), item.streamed_checksum()) {
         let owned = item.path.clone();
         let compared = blocking(move || checksum_files::compare(&owned, &checksum)).await;
         compared.map_err(|error| checksum_error(path, &error))?;
@@ -612,6 +612,9 @@ async fn open(
             (source.secret, source.project) = (secret, item.project.or(project));
             source.hash = item.hash;
             source.intake.clone_from(&item.intake);
+            if let Some(entry) = item.streamed_checksum() {
+                source.expect(entry.clone());
+            }
             Ok(Arc::new(source))
         }
         Ok(None) => {
@@ -641,6 +644,7 @@ async fn open(
 /// Converts an upload client error into a CLI error with the matching exit code.
 fn reported(error: &upload_client::Error) -> Error {
     let kind = match error {
+        upload_client::Error::Checksum(path, error) => return checksum_error(path, error),
         upload_client::Error::Broken(_) | upload_client::Error::Elsewhere { .. } => {
             Kind::Unreachable
         }

@@ -29,7 +29,8 @@ mod pack;
 pub mod replica_server;
 pub mod replicate;
 
-pub mod finish;
+pub mod digest;
+mod finish;
 pub mod parts;
 pub mod reconcile;
 mod storage;

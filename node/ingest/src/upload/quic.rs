@@ -18,13 +18,13 @@ use protocol::upload::{
 };
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
+use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 use tracing::{debug, warn};
 
 use super::active_upload::{ActiveUpload, WriterToken};
 use super::begin::Begin;
 use super::registry::Handle;
-use super::{Error, writer};
+use super::{Error, digest, writer};
 use transport::stream::{self, read_frame, write_frame_at};
 use transport::{Handler, level};
 
@@ -62,6 +62,7 @@ impl Handler for Server {
                 handle: self.handle.clone(),
                 connection: connection.clone(),
                 uploads: Mutex::default(),
+                digests: Mutex::default(),
                 known: AtomicU32::new(0),
             });
             let streams = TaskTracker::new();
@@ -101,6 +102,8 @@ struct Peer {
     connection: Connection,
     /// Uploads that this connection has opened, with their write tokens.
     uploads: Mutex<BTreeMap<UploadId, (Arc<ActiveUpload>, WriterToken)>>,
+    /// The tasks that hash these uploads for their checksum files.
+    digests: Mutex<BTreeMap<UploadId, AbortOnDropHandle<Option<()>>>>,
     /// Number of files looked up by hash.
     known: AtomicU32,
 }
@@ -199,6 +202,13 @@ impl Peer {
                 )));
             }
             uploads.insert(live.upload(), (Arc::clone(&live), ticket));
+            drop(uploads);
+
+            if let Some(algorithm) = open.digest {
+                let task = digest::follow(self.handle.clone(), Arc::clone(&live), algorithm);
+                let task = AbortOnDropHandle::new(spawn(task));
+                self.digests.lock().insert(live.upload(), task);
+            }
         }
         let have = live.session().map();
         Ok(Answer::Opened(Opened {
@@ -277,7 +287,13 @@ impl Peer {
 
     async fn finish(&self, finish: Finish, send: &mut SendStream) -> Result<Answer, Error> {
         let (live, _) = self.opened(finish.upload)?;
-        let end = self.handle.finish(&live, Some(finish.hash));
+        let digest = self.digests.lock().remove(&finish.upload);
+        let end = async {
+            if let Some(digest) = digest.filter(|_| live.session().missing() == 0) {
+                drop(digest.await);
+            }
+            self.handle.finish(&live, Some(finish.hash)).await
+        };
         let mut end = std::pin::pin!(end);
         let hash = loop {
             if let Ok(result) = tokio::time::timeout(VERIFYING_EVERY, &mut end).await {

@@ -10,21 +10,20 @@ use catalog::upload::sidecar::{
     ChecksumTask, Comparison, Coverage, Problem, SidecarCommand, SidecarFile, Verification,
 };
 use coordinator::raft::Handle;
-use futures::TryStreamExt as _;
-use media::checksum::mhl;
+use media::checksum::{Hasher, mhl};
 use node_base::checksum_files::ChecksumFiles;
 use node_base::runtime::blocking;
 use node_storage::blob::Fetcher;
 use node_storage::sequence;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::sequence::list::{Frame, FrameList};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use super::compare::{Comparer, Entries, Mismatch};
+use super::compare::{Entries, Mismatch, compare};
 
-/// Interval between polls of the catalogue, and between reports while files are being read.
+/// Longest interval between polls of the catalogue, and between reports while files are being read.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Delay after a file's first failure. It doubles each time, because an attempt can read a lot.
 const RETRY: Duration = Duration::from_secs(15);
@@ -46,6 +45,8 @@ pub struct Service {
     /// When each unreadable file last failed, and the delay after that.
     failed: BTreeMap<VideoId, (Instant, Duration)>,
     parsed: Vec<Arc<Lists>>,
+    /// When the last verification ended.
+    busy_at: Instant,
     /// Keeps a growing sequence from being read again with each new frame.
     intact_frames: BTreeSet<BlobHash>,
 }
@@ -63,12 +64,13 @@ struct Lists {
 type Paths = Vec<(String, Arc<Lists>)>;
 
 impl Service {
-    pub const fn new(catalog: Handle, originals: Fetcher) -> Self {
+    pub fn new(catalog: Handle, originals: Fetcher) -> Self {
         Self {
             catalog,
             originals,
             failed: BTreeMap::new(),
             parsed: Vec::new(),
+            busy_at: Instant::now(),
             intact_frames: BTreeSet::new(),
         }
     }
@@ -82,14 +84,19 @@ impl Service {
     }
 
     async fn step(&mut self) {
+        let (began, mut changes) = (Instant::now(), self.catalog.changes());
+        changes.mark_unchanged();
         let due = self.due();
         if due.is_empty() {
-            self.parsed.clear();
-            sleep(PAUSE).await;
+            if self.busy_at.elapsed() > PAUSE {
+                self.parsed.clear();
+            }
+            // However often the catalogue changes, polling takes at most 1% of the time.
+            sleep(PAUSE.min(began.elapsed() * 100)).await;
+            drop(timeout(PAUSE, changes.changed()).await);
             return;
         }
 
-        let began = Instant::now();
         let mut reports = Vec::new();
         for file in due {
             let Some(task) = self.catalog.read(|all| all.checksum_task(file)) else {
@@ -106,6 +113,7 @@ impl Service {
                 break;
             }
         }
+        self.busy_at = Instant::now();
         if reports.is_empty() {
             return;
         }
@@ -161,7 +169,12 @@ impl Service {
         let result = if task.is_sequence {
             Box::pin(self.compare_frames(task.file, &paths)).await?
         } else {
-            Box::pin(self.compare_file(task, &paths)).await?
+            let originals = &self.originals;
+            let digest = |algorithm| async move {
+                let original = originals.open(task.blob, task.size_bytes).await?;
+                Ok(original.verified_digest(algorithm).await?)
+            };
+            compare(entries(&paths, None), task.size_bytes, digest).await?
         };
 
         let (comparison, problem) = match result {
@@ -235,22 +248,6 @@ impl Service {
         Ok(lists)
     }
 
-    async fn compare_file(
-        &self,
-        task: &ChecksumTask,
-        paths: &Paths,
-    ) -> anyhow::Result<Result<Comparison, Mismatch>> {
-        let mut comparer = Comparer::new(entries(paths, None), task.size_bytes);
-        if comparer.needs_content() {
-            let original = self.originals.open(task.blob, task.size_bytes).await?;
-            let mut chunks = original.bytes(0..task.size_bytes).await?;
-            while let Some(chunk) = chunks.try_next().await? {
-                comparer = blocking(move || comparer.update(&chunk)).await;
-            }
-        }
-        Ok(comparer.finish())
-    }
-
     async fn compare_frames(
         &mut self,
         video: VideoId,
@@ -271,12 +268,17 @@ impl Service {
             }
 
             let name = list.pattern.filename(frame.number);
-            let mut comparer = Comparer::new(entries(paths, Some(&name)), frame.size_bytes);
-            if comparer.needs_content() {
-                let bytes = Box::pin(reader.frame(video, &list, frame)).await?;
-                comparer = blocking(move || comparer.update(&bytes)).await;
-            }
-            match comparer.finish() {
+            let (reader, list) = (&reader, &list);
+            let digest = |algorithm| async move {
+                let bytes = reader.frame(video, list, frame).await?;
+                let mut hasher = Hasher::new(algorithm);
+                Ok(blocking(move || {
+                    hasher.update(&bytes);
+                    hasher.text()
+                })
+                .await)
+            };
+            match compare(entries(paths, Some(&name)), frame.size_bytes, digest).await? {
                 Ok(Comparison::Intact) => {
                     self.intact_frames.insert(key);
                 }

@@ -1,9 +1,9 @@
 //! Compares the content of one file with its entries in checksum files.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 
 use catalog::upload::sidecar::Comparison;
-use media::checksum::{Algorithm, Hasher, mhl};
+use media::checksum::{Algorithm, mhl};
 use node_base::checksum_files::ChecksumEntry;
 use protocol::id::VideoId;
 
@@ -13,81 +13,48 @@ pub(super) type Entries = Vec<(VideoId, ChecksumEntry)>;
 /// A checksum file that a file doesn't match, and a clause with both values.
 pub(super) type Mismatch = (VideoId, String);
 
-/// A comparison in progress. One matching entry is enough, because the others can describe earlier
-/// files at the same path.
-#[derive(Debug)]
-pub(super) struct Comparer {
-    entries: Entries,
+/// Compares a file, whose hashes `digest` computes. One matching entry is enough, because the others
+/// can describe earlier files at the same path.
+pub(super) async fn compare<F: Future<Output = anyhow::Result<String>>>(
+    mut entries: Entries,
     size_bytes: u64,
-    hashers: BTreeMap<Algorithm, Hasher>,
-}
-
-impl Comparer {
-    pub(super) fn new(mut entries: Entries, size_bytes: u64) -> Self {
-        // A matching size must not outvote a differing hash.
-        if entries.iter().any(|(_, entry)| entry.hash.is_some()) {
-            entries.retain(|(_, entry)| entry.hash.is_some());
-        }
-
-        let hashers = entries
-            .iter()
-            .filter(|(_, entry)| entry.size_bytes.is_none_or(|size| size == size_bytes))
-            .filter_map(|(_, entry)| entry.hash.as_ref())
-            .map(|(algorithm, _)| (*algorithm, Hasher::new(*algorithm)))
-            .collect();
-        Self {
-            entries,
-            size_bytes,
-            hashers,
-        }
+    digest: impl Fn(Algorithm) -> F,
+) -> anyhow::Result<Result<Comparison, Mismatch>> {
+    // A matching size must not outvote a differing hash.
+    if entries.iter().any(|(_, entry)| entry.hash.is_some()) {
+        entries.retain(|(_, entry)| entry.hash.is_some());
     }
 
-    pub(super) fn needs_content(&self) -> bool {
-        !self.hashers.is_empty()
-    }
-
-    pub(super) fn update(mut self, bytes: &[u8]) -> Self {
-        for hasher in self.hashers.values_mut() {
-            hasher.update(bytes);
+    let (mut digests, mut first) = (BTreeMap::new(), None);
+    for (list, entry) in entries {
+        if let Some(expected) = entry.size_bytes.filter(|size| *size != size_bytes) {
+            let clause = format!("the size is {size_bytes} bytes instead of {expected}");
+            first.get_or_insert((list, clause));
+            continue;
         }
-        self
-    }
+        let Some((algorithm, expected)) = entry.hash else {
+            return Ok(Ok(Comparison::Incomplete));
+        };
 
-    pub(super) fn finish(&self) -> Result<Comparison, Mismatch> {
-        let mut first = None;
-        for (list, entry) in &self.entries {
-            match self.difference(entry) {
-                Some(clause) => first = first.or(Some((*list, clause))),
-                None if entry.hash.is_some() => return Ok(Comparison::Intact),
-                None => return Ok(Comparison::Incomplete),
-            }
+        let found = match digests.entry(algorithm) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(Box::pin(digest(algorithm)).await?),
+        };
+        if *found == expected {
+            return Ok(Ok(Comparison::Intact));
         }
-        first.map_or(Ok(Comparison::Incomplete), Err)
+        let name = mhl::name(algorithm).unwrap_or("hash");
+        let clause = format!("the {name} is {found} instead of {expected}");
+        first.get_or_insert((list, clause));
     }
-
-    fn difference(&self, entry: &ChecksumEntry) -> Option<String> {
-        if let Some(expected) = entry.size_bytes.filter(|size| *size != self.size_bytes) {
-            return Some(format!(
-                "the size is {} bytes instead of {expected}",
-                self.size_bytes
-            ));
-        }
-
-        let (algorithm, expected) = entry.hash.as_ref()?;
-        let found = self
-            .hashers
-            .get(algorithm)
-            .map(Hasher::text)
-            .unwrap_or_default();
-        let name = mhl::name(*algorithm).unwrap_or("hash");
-        (found != *expected).then(|| format!("the {name} is {found} instead of {expected}"))
-    }
+    Ok(first.map_or(Ok(Comparison::Incomplete), Err))
 }
 
 #[cfg(test)]
 mod tests {
     use std::path::Path;
 
+    use futures::FutureExt as _;
     use node_base::checksum_files::ChecksumFiles;
     use testkit::world::video_id;
 
@@ -109,12 +76,10 @@ mod tests {
         }
 
         let entries = files.entries(Path::new("/card/CLIP/a.mov")).into_iter();
-        let comparer = Comparer::new(entries.map(|entry| (video_id(1), entry)).collect(), 3);
-        comparer
-            .update(b"a")
-            .update(b"bc")
-            .finish()
-            .map_err(|(_, clause)| clause)
+        let entries = entries.map(|entry| (video_id(1), entry)).collect();
+        let md5 = |_| async { Ok("900150983cd24fb0d6963f7d28e17f72".to_owned()) };
+        let result = compare(entries, 3, md5).now_or_never().unwrap().unwrap();
+        result.map_err(|(_, clause)| clause)
     }
 
     #[test]

@@ -1,13 +1,28 @@
-//! Hashes originals for other software that does not support BLAKE3.
+//! Hashes originals for other software that does not support BLAKE3, and stores the results.
+//!
+//! A digest is computed only from bytes that match the original's BLAKE3 hash, so it never changes.
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::PathBuf;
 
 use futures::StreamExt as _;
 use media::checksum::{Algorithm, Hasher};
+use node_base::runtime::{blocking, now};
+use protocol::chunk_hashes;
 use protocol::cluster::check::Request;
 use protocol::id::{BlobHash, NodeId};
+use protocol::time::Span;
+use protocol::upload::CHUNK_SIZE;
 use tokio::sync::Semaphore;
+use tracing::warn;
 
+use super::file_hash::FileHasher;
 use super::reading::{Error, Original};
-use super::{Fetcher, transfer};
+use super::{Fetcher, Store, transfer};
+
+/// How long a copy counts as intact after it has arrived or was verified.
+const INTACT_FOR: Span = Span::from_secs(3600);
 
 /// Limits concurrent hashing: each original keeps a core and much of a disk busy.
 static HASHING: Semaphore = Semaphore::const_new(2);
@@ -32,10 +47,22 @@ impl Original {
         }
 
         if holders.is_empty() || self.fetcher.store().object(&self.hash).is_some() {
-            return self.read_digest(algorithm).await;
+            return self.local_digest(algorithm).await;
         }
         let reason = "no node that has it could compute its checksum".to_owned();
         Err(transfer::Error::NoHolder(reason).into())
+    }
+
+    /// Like [`Self::digest`], but reads the original unless this node has recently verified it.
+    ///
+    /// # Errors
+    /// The same as for [`Self::digest`].
+    pub async fn verified_digest(&self, algorithm: Algorithm) -> Result<String, Error> {
+        let (store, hash) = (self.fetcher.store().clone(), self.hash);
+        match blocking(move || store.verified_at(&hash)).await {
+            Some(at) if now() < at + INTACT_FOR => self.local_digest(algorithm).await,
+            _ => self.read_digest(algorithm).await,
+        }
     }
 
     /// The nodes to ask for a checksum; none if this one has the original.
@@ -54,12 +81,26 @@ impl Original {
         })
     }
 
+    async fn local_digest(&self, algorithm: Algorithm) -> Result<String, Error> {
+        let (store, hash) = (self.fetcher.store().clone(), self.hash);
+        match blocking(move || store.digest(&hash, algorithm)).await {
+            Some(digest) => Ok(digest),
+            None => self.read_digest(algorithm).await,
+        }
+    }
+
     async fn read_digest(&self, algorithm: Algorithm) -> Result<String, Error> {
         let _permit = HASHING.acquire().await.expect("it is never closed");
         let mut bytes = self.bytes(0..self.size_bytes()).await?;
         let mut hasher = Hasher::new(algorithm);
         while let Some(piece) = bytes.next().await {
             hasher.update(&piece?);
+        }
+
+        // A single chunk is hashed about as fast as a file is created.
+        if !self.is_unread() && self.size_bytes() > CHUNK_SIZE.into() {
+            let (store, hash, digest) = (self.fetcher.store().clone(), self.hash, hasher.text());
+            blocking(move || store.keep_digest(&hash, algorithm, &digest)).await;
         }
         Ok(hasher.text())
     }
@@ -71,6 +112,76 @@ impl Fetcher {
         let algorithm = Algorithm::from_wire_name(algorithm)?;
         let (size_bytes, _) = self.holders(blob).ok()?;
         let original = self.open(blob, size_bytes).await.ok()?;
-        original.read_digest(algorithm).await.ok()
+        original.local_digest(algorithm).await.ok()
     }
+}
+
+/// Computes the digest of a file that is about to become an original.
+#[derive(Debug)]
+pub struct Digester {
+    blake3: FileHasher,
+    algorithm: Algorithm,
+    hasher: Hasher,
+}
+
+impl Digester {
+    /// `None` if `algorithm` is unknown.
+    pub fn new(algorithm: &str, size_bytes: u64) -> Option<Self> {
+        let algorithm = Algorithm::from_wire_name(algorithm)?;
+        Some(Self {
+            blake3: FileHasher::new(size_bytes),
+            algorithm,
+            hasher: Hasher::new(algorithm),
+        })
+    }
+
+    pub fn update(&mut self, bytes: &[u8]) {
+        self.blake3.update(bytes);
+        self.hasher.update(bytes);
+    }
+
+    /// Stores the digest under the BLAKE3 hash of the same bytes, so a faulty read can't give an
+    /// original a wrong one. Blocks on the disk.
+    pub fn keep(self, store: &Store) {
+        if let Some((hash, _)) = self.blake3.finish() {
+            store.keep_digest(&hash, self.algorithm, &self.hasher.text());
+        }
+    }
+}
+
+impl Store {
+    fn keep_digest(&self, hash: &BlobHash, algorithm: Algorithm, digest: &str) {
+        // The newline comes first, so that it also ends an incomplete line.
+        let line = format!("\n{}", line(hash, algorithm, digest));
+        let mut options = File::options();
+        let file = options
+            .append(true)
+            .create(true)
+            .open(self.digests_path(hash));
+        if let Err(error) = file.and_then(|mut file| file.write_all(line.as_bytes())) {
+            warn!(blob = %hash, %error, "cannot store a checksum");
+        }
+    }
+
+    /// A stored digest; `None` while this node's copy is known to be damaged. Blocks on the disk.
+    pub fn digest(&self, hash: &BlobHash, algorithm: Algorithm) -> Option<String> {
+        let stored = fs::read(self.digests_path(hash)).ok();
+        let stored = stored.filter(|_| !self.is_damaged(hash))?;
+        String::from_utf8_lossy(&stored).lines().find_map(|found| {
+            let digest = found.split(' ').nth(1)?;
+            (found == line(hash, algorithm, digest)).then(|| digest.to_owned())
+        })
+    }
+
+    pub(super) fn digests_path(&self, hash: &BlobHash) -> PathBuf {
+        let folder = self.root().with_file_name(chunk_hashes::FOLDER);
+        folder.join(format!("{hash}.digests"))
+    }
+}
+
+/// Ends with a hash of its own, so that a damaged line is ignored and no sync is needed.
+fn line(hash: &BlobHash, algorithm: Algorithm, digest: &str) -> String {
+    let text = format!("{} {digest}", algorithm.wire_name());
+    let check = BlobHash::of(format!("{hash} {text}").as_bytes());
+    format!("{text} {check}")
 }

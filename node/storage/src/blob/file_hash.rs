@@ -53,10 +53,13 @@ impl FileHasher {
     }
 }
 
-/// Hashes all of `file`, and each of its chunks.
-pub(super) fn hash_with_chunks(file: &mut File) -> io::Result<(BlobHash, Vec<ChunkHash>)> {
+/// Hashes all of `file`, and each of its chunks. `on_read` gets the offset and length of each read.
+pub(super) fn hash_with_chunks(
+    mut file: &File,
+    on_read: impl Fn(u64, u64),
+) -> io::Result<(BlobHash, Vec<ChunkHash>)> {
     let mut hasher = FileHasher::new(file.metadata()?.len());
-    let mut buffer = vec![0; READ_BYTES];
+    let (mut buffer, mut offset) = (vec![0; READ_BYTES], 0);
     loop {
         let count = file.read(&mut buffer)?;
         if count == 0 {
@@ -64,6 +67,8 @@ pub(super) fn hash_with_chunks(file: &mut File) -> io::Result<(BlobHash, Vec<Chu
             return hasher.finish().ok_or_else(short);
         }
         hasher.update(&buffer[..count]);
+        on_read(offset, count as u64);
+        offset += count as u64;
     }
 }
 

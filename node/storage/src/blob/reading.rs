@@ -12,12 +12,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::stream::{self, BoxStream, StreamExt};
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use node_base::runtime::blocking;
 use protocol::blob::Pages;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};
+use rustix::buffer::spare_capacity;
+use rustix::io::{pread, retry_on_intr};
 
 use super::extents::{self, Recent};
 use super::{Fetcher, Store, store, transfer};
@@ -108,7 +110,7 @@ impl Original {
         let is_whole = range == (0..self.size_bytes);
         let chunks = self.chunks(layout, range.start, is_whole).await?;
         // Skip verifying the whole file for in-place media whose hash is not known yet.
-        Ok(chunks.stream(range, is_whole && !self.is_unread).boxed())
+        Ok(chunks.stream(vec![range], is_whole && !self.is_unread))
     }
 
     /// Streams the bytes of `ranges`, one range after another, and verifies them like [`Self::bytes`].
@@ -119,13 +121,16 @@ impl Original {
         &self,
         ranges: Vec<Range<u64>>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
-        let is_inside = ranges.iter().all(|range| range.end <= self.size_bytes);
-        let layout = Layout::new(self.size_bytes).filter(|_| is_inside);
-        let layout = layout.ok_or_else(|| io::Error::from(io::ErrorKind::UnexpectedEof))?;
-
+        let layout = self.layout_around(&ranges)?;
         let start = ranges.first().map_or(0, |range| range.start);
         let chunks = self.chunks(layout, start, false).await?;
-        Ok(chunks.stream_extents(ranges).boxed())
+        Ok(chunks.stream(ranges, false))
+    }
+
+    fn layout_around(&self, ranges: &[Range<u64>]) -> io::Result<Layout> {
+        let is_inside = ranges.iter().all(|range| range.end <= self.size_bytes);
+        let layout = Layout::new(self.size_bytes).filter(|_| is_inside);
+        layout.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
 
     /// Prepares to read the whole original, or a part of it from `start` on.
@@ -169,25 +174,18 @@ impl Original {
             hashes = self.fetcher.hashes_of(self.hash).await?;
         }
         let hashes = hashes.filter(|_| !self.is_unread).ok_or(Error::Unread)?;
+
+        let range = |&(offset, length): &(u64, u32)| offset..offset + u64::from(length);
+        let ranges: Vec<_> = ranges.iter().map(range).collect();
         let chunks = Chunks {
             fetcher: self.fetcher.clone(),
             hash: self.hash,
-            layout: hashes.layout(),
+            layout: self.layout_around(&ranges)?,
             file: self.file.clone(),
             hashes: Some(hashes),
         };
-        let mut bytes = Vec::new();
-        for &(offset, length) in ranges {
-            if length == 0 {
-                continue;
-            }
-            let range = offset..offset + u64::from(length);
-            let mut parts = chunks.clone().stream(range, false).boxed();
-            while let Some(part) = parts.next().await {
-                bytes.extend_from_slice(&part?);
-            }
-        }
-        Ok(bytes)
+        let parts: Vec<Bytes> = chunks.stream(ranges, false).try_collect().await?;
+        Ok(parts.concat())
     }
 
     async fn hashes(&self) -> Option<Arc<ChunkHashes>> {
@@ -207,46 +205,14 @@ struct Chunks {
 }
 
 impl Chunks {
+    /// With `is_whole`, the only range is the whole original.
     fn stream(
         self,
-        range: Range<u64>,
-        should_verify: bool,
-    ) -> impl stream::Stream<Item = io::Result<Bytes>> {
-        let size = u64::from(CHUNK_SIZE);
-        let number = |offset: u64| u32::try_from(offset / size).unwrap_or(u32::MAX);
-        let (first, last) = (number(range.start), number(range.end - 1));
-        async_stream::try_stream! {
-            let mut unverified = (should_verify && self.hashes.is_none()).then(Vec::new);
-            let chunks = stream::iter(first..=last)
-                .map(|index| self.clone().chunk(index))
-                .buffered(AHEAD);
-            tokio::pin!(chunks);
-            let mut offset = u64::from(first) * size;
-            while let Some(chunk) = chunks.next().await {
-                let (bytes, hash) = chunk?;
-                let end = offset + bytes.len() as u64;
-                if let Some(seen) = &mut unverified {
-                    seen.push(hash);
-                    if end == range.end {
-                        self.verify_whole(std::mem::take(seen)).await?;
-                    }
-                }
-                let within = |at: u64| usize::try_from(at - offset).unwrap_or(usize::MAX);
-                let mut requested =
-                    bytes.slice(within(range.start.max(offset))..within(range.end.min(end)));
-                while !requested.is_empty() {
-                    yield requested.split_to(requested.len().min(PART_BYTES));
-                }
-                offset = end;
-            }
-        }
-    }
-
-    fn stream_extents(
-        self,
         ranges: Vec<Range<u64>>,
-    ) -> impl stream::Stream<Item = io::Result<Bytes>> {
-        async_stream::try_stream! {
+        is_whole: bool,
+    ) -> BoxStream<'static, io::Result<Bytes>> {
+        Box::pin(async_stream::try_stream! {
+            let mut unverified = (is_whole && self.hashes.is_none()).then(Vec::new);
             let fetched = stream::iter(extents::fetches(&ranges))
                 .map(|index| self.clone().chunk(index))
                 .buffered(AHEAD);
@@ -257,8 +223,17 @@ impl Chunks {
                 let chunk = if let Some(chunk) = recent.get(index) {
                     chunk.clone()
                 } else {
-                    let (chunk, _) = fetched.next().await.ok_or(io::ErrorKind::UnexpectedEof)??;
-                    recent.insert(index, chunk.clone());
+                    let (chunk, hash) = fetched.next().await.ok_or(io::ErrorKind::UnexpectedEof)??;
+                    if let Some(seen) = &mut unverified {
+                        seen.push(hash);
+                        if index + 1 == self.layout.chunks() {
+                            self.verify_whole(std::mem::take(seen)).await?;
+                        }
+                    }
+                    // A single range never returns to a chunk.
+                    if ranges.len() > 1 {
+                        recent.insert(index, chunk.clone());
+                    }
                     chunk
                 };
                 let mut requested = chunk.slice(piece);
@@ -266,7 +241,7 @@ impl Chunks {
                     yield requested.split_to(requested.len().min(PART_BYTES));
                 }
             }
-        }
+        })
     }
 
     /// Returns chunk `index` and its hash, from this disk if it is undamaged there.
@@ -315,14 +290,25 @@ impl Chunks {
 }
 
 /// Reads chunk `index` from disk, unverified.
-fn read_chunk(file: &File, layout: Layout, index: u32) -> io::Result<Vec<u8>> {
-    let mut bytes = vec![0; layout.length(index) as usize];
-    file.read_exact_at(&mut bytes, layout.offset(index))?;
+///
+/// # Errors
+/// The file is too short, or the disk fails.
+pub fn read_chunk(file: &File, layout: Layout, index: u32) -> io::Result<Vec<u8>> {
+    // Not zeroed: for that, the allocator would get new pages from the kernel for every chunk.
+    let length = layout.length(index) as usize;
+    let mut bytes = Vec::with_capacity(length);
+    while bytes.len() < length {
+        let offset = layout.offset(index) + bytes.len() as u64;
+        if retry_on_intr(|| pread(file, spare_capacity(&mut bytes), offset))? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+    }
+    bytes.truncate(length);
     Ok(bytes)
 }
 
 /// Whether the error means lost data rather than a failure of the whole disk.
-fn is_loss(error: &io::Error) -> bool {
+pub(super) fn is_loss(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::UnexpectedEof || error.raw_os_error() == Some(libc::EIO)
 }
 

@@ -12,6 +12,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use coordinator::raft;
 use futures::TryStreamExt;
+use media::checksum::{Algorithm, Hasher};
 use node_base::authority::Identity;
 use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::BLOB;
@@ -261,6 +262,36 @@ async fn a_damaged_original_without_another_copy_is_never_served_whole() {
     fs::write(&again, &bytes).unwrap();
     drop(world.fetcher.store().adopt(&again, &world.hash).unwrap());
     assert!(world.answer(0..size).await.unwrap() == bytes);
+    world.end().await;
+}
+
+#[tokio::test]
+async fn a_digest_is_computed_once_and_not_given_for_a_copy_that_is_known_to_be_damaged() {
+    let world = world(b"not the original", &original()).await;
+    let (store, from) = (world.fetcher.store(), world.dir.path().join("mine.mov"));
+    fs::write(&from, original()).unwrap();
+    drop(store.adopt(&from, &world.hash).unwrap());
+    let stored = world.fetcher.open(world.hash, 9_000_000).await.unwrap();
+    let mut md5 = Hasher::new(Algorithm::Md5);
+    md5.update(&original());
+    assert_eq!(stored.digest(Algorithm::Md5).await.unwrap(), md5.text());
+
+    // A read would now fail, so these are lookups.
+    world.rot(5_000_000);
+    assert_eq!(stored.digest(Algorithm::Md5).await.unwrap(), md5.text());
+    stored.verified_digest(Algorithm::Md5).await.unwrap();
+
+    // A damaged record is ignored.
+    let path = store.digests_path(&world.hash);
+    let record = fs::read_to_string(&path).unwrap();
+    fs::write(&path, record.replace(&md5.text(), &"0".repeat(32))).unwrap();
+    assert_eq!(store.digest(&world.hash, Algorithm::Md5), None);
+    fs::write(&path, record).unwrap();
+
+    // Without a recent verification, the copy is read, which finds the damage.
+    fs::remove_dir_all(path.with_file_name("verified")).unwrap();
+    stored.verified_digest(Algorithm::Md5).await.unwrap_err();
+    stored.digest(Algorithm::Md5).await.unwrap_err();
     world.end().await;
 }
 

@@ -671,8 +671,8 @@ impl Fetcher {
             let (found, chunks) = if let Some(hashed) = hashed {
                 hashed
             } else {
-                let mut file = File::open(&path).map_err(io("cannot open", &path))?;
-                hash_with_chunks(&mut file).map_err(io("cannot read", &path))?
+                let file = File::open(&path).map_err(io("cannot open", &path))?;
+                hash_with_chunks(&file, |_, _| ()).map_err(io("cannot read", &path))?
             };
             if found == hash {
                 // A job's original is protected by the job. Callers that record a copy have a pin.

@@ -24,7 +24,7 @@ const REMEMBERED_FOR: Duration = Duration::from_hours(1);
 const CONFIRMED_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Fallback {
-    client: Arc<Client>,
+    pub(super) client: Arc<Client>,
     /// A file that is written when UDP is found to be blocked, and emptied when it works again.
     marker: Option<PathBuf>,
     /// Whether an earlier command has found that UDP is blocked.

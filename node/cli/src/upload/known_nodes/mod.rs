@@ -188,6 +188,11 @@ pub(crate) struct Chosen {
 }
 
 impl KnownNodes {
+    /// A client of the cluster's HTTP API.
+    pub(super) fn client(&self) -> &Client {
+        &self.inner.fallback.client
+    }
+
     /// Fetches the upload port and the certificate authority over HTTP from the first node that
     /// responds. The candidates come from `--server`, or else the configuration file, or else
     /// `REELMESH_URL`.

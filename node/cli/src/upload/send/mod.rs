@@ -8,7 +8,10 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use node_base::checksum_files::ChecksumEntry;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Begin, Event, Finished, Source};
+use parking_lot::Mutex;
 use protocol::error_code::ErrorCode;
+use protocol::id::UploadId;
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::super::progress::Progress;
@@ -38,6 +41,8 @@ struct RetryState {
     /// Set after the first connection, or after a node temporarily refused one. Failures before
     /// that are not retried.
     backoff: Option<RetryTimer>,
+    /// The last upload that was opened.
+    upload: Arc<Mutex<Option<UploadId>>>,
 }
 
 /// Sends the file, and retries until it is complete or the retry time is over.
@@ -103,6 +108,10 @@ async fn send_with_retries(
                         can_fork = false;
                         continue;
                     }
+                    Err(error @ upload_client::Error::Checksum(..)) => {
+                        Box::pin(cancel(statuses, &source, progress, &retry)).await;
+                        return Err(reported(&error));
+                    }
                     Err(upload_client::Error::Elsewhere { node, address }) => {
                         progress.event("elsewhere", json!({ "node": node }));
                         retry.target = Some(address);
@@ -135,6 +144,20 @@ async fn send_with_retries(
             return Err(error);
         };
         wait_to_retry(backoff, progress, error).await?;
+    }
+}
+
+/// Removes the unfinished upload of a damaged file, and its video.
+async fn cancel(statuses: &KnownNodes, source: &Source, progress: &Progress, retry: &RetryState) {
+    let Some(upload) = *retry.upload.lock() else {
+        return;
+    };
+    let (client, path) = (statuses.client(), format!("/uploads/{upload}"));
+    let deleted = client.tus(Method::DELETE, &path, Vec::new(), None, source.secret);
+    if let Err(error) = deleted.await {
+        progress.notice(&format!(
+            "The unfinished upload stays until it expires ({error})."
+        ));
     }
 }
 
@@ -242,12 +265,13 @@ async fn attempt(
 ) -> Result<Finished, upload_client::Error> {
     let (shown, moved) = (progress.clone(), Arc::clone(alive));
     let copies = Arc::new(AtomicU8::new(0));
-    let shared = Arc::clone(source);
+    let (shared, opened) = (Arc::clone(source), Arc::clone(&retry.upload));
     let on_event = move |event| {
         // Reopening the upload does not count as progress. Otherwise a node that accepts no data
         // would be retried forever.
-        if !matches!(event, Event::Opened { .. }) {
-            moved.store(true, Ordering::Relaxed);
+        match event {
+            Event::Opened { upload, .. } => *opened.lock() = Some(upload),
+            _ => moved.store(true, Ordering::Relaxed),
         }
         show(&shown, event, &shared, &copies);
     };

@@ -7,6 +7,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use node_storage::blob::reading::read_chunk;
 use parking_lot::Mutex;
 use protocol::id::UploadId;
 use protocol::time::Timestamp;
@@ -216,11 +217,7 @@ impl Folder {
     /// # Errors
     /// The disk fails.
     pub fn read(&self, index: u32) -> Result<Vec<u8>, Error> {
-        let mut bytes = vec![0; self.layout.length(index) as usize];
-        self.data()?
-            .read_exact_at(&mut bytes, self.layout.offset(index))
-            .map_err(Error::io("cannot read", &self.dir))?;
-        Ok(bytes)
+        read_chunk(&*self.data()?, self.layout, index).map_err(Error::io("cannot read", &self.dir))
     }
 
     /// Hashes the first `length` bytes of chunk `index` on disk.

@@ -28,6 +28,7 @@ use super::{Begin, Handle, Options, Service, quic, writer};
 
 mod batches;
 mod cards;
+mod checksums;
 mod drain;
 mod eviction;
 mod generated;
@@ -814,46 +815,6 @@ async fn chunks_with_a_wrong_hash_are_refused_and_the_upload_continues() {
     .await
     .unwrap();
     assert_eq!(finished.hash, hash);
-    node.stop().await;
-}
-
-/// Benchmark, not a test: prints the upload speed on this machine.
-///
-/// Run it with `cargo test --release -p node-ingest -- --ignored --nocapture loopback_speed`.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement"]
-async fn loopback_speed() {
-    let world = World::new();
-    let node = world.start();
-    for (name, size) in [
-        ("10mb-cold", 10_000_000),
-        ("10mb", 10_000_001),
-        ("1gib", 1 << 30),
-    ] {
-        let (path, hash) = world.file(name, size);
-        let start = std::time::Instant::now();
-        let source = Arc::new(Source::open(&path).unwrap().unwrap());
-        let connection = node.connect().await;
-        let stored = Arc::new(parking_lot::Mutex::new(start));
-        let last = Arc::clone(&stored);
-        let finished = upload_client::upload(
-            &connection,
-            &source,
-            upload_client::Begin::default(),
-            move |event| {
-                if let Event::Stored { .. } = event {
-                    *last.lock() = std::time::Instant::now();
-                }
-            },
-        )
-        .await
-        .unwrap();
-        let all = start.elapsed().as_millis();
-        let sent = stored.lock().duration_since(start).as_millis();
-        assert_eq!(finished.hash, hash);
-        let rate = u128::from(size) / 1000 / all.max(1);
-        println!("{name}: {all} ms, {rate} MB/s; last chunk durable after {sent} ms");
-    }
     node.stop().await;
 }
 

@@ -34,10 +34,11 @@ use tracing::error;
 use super::bucket::Object;
 use super::chunk_hashes::ChunkHashStore;
 use super::damage::Damage;
-use super::file_hash::FileHasher;
+use super::file_hash::hash_with_chunks;
 use super::frame_lists::FrameLists;
 use super::in_place::InPlace;
 use super::labels::Label;
+use super::reading::is_loss;
 use crate::archive::Archives;
 use crate::deletion_guard::Permit;
 use crate::folders::Guard;
@@ -45,9 +46,6 @@ use crate::mount::Mount;
 use crate::origin::Origin;
 pub use capacity::{AtCapacity, Claim};
 pub use pin::{Pin, PinSet};
-
-/// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
-const READ_BYTES: usize = 256 << 10;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -413,31 +411,17 @@ impl Store {
             .metadata()
             .map_err(Error::io("cannot read the metadata of", &path))?
             .len();
-        let mut hasher = FileHasher::new(size_bytes);
-        let mut buffer = vec![0; READ_BYTES];
-        let mut offset = 0;
-        loop {
-            let read = match file.read_at(&mut buffer, offset) {
-                Ok(0) => break,
-                Ok(read) => read,
-                // An unreadable sector.
-                Err(error) if error.raw_os_error() == Some(libc::EIO) => return Ok(false),
-                Err(error) => return Err(Error::io("cannot read", &path)(error)),
-            };
-            hasher.update(&buffer[..read]);
-            // Drop the pages just read, or verifying all originals would evict everything else from
-            // the page cache.
-            forget(offset, read as u64);
-            offset += read as u64;
-        }
-        match hasher.finish() {
-            Some((found, chunks)) if found == *hash => {
+        // Also drop the pages just read, or verifying all originals would evict everything else from
+        // the page cache.
+        match hash_with_chunks(&file, forget) {
+            Ok((found, chunks)) if found == *hash => {
                 self.keep_chunk_hashes(hash, size_bytes, chunks);
                 if self.stores(hash) {
                     self.record_verified([hash]);
                 }
                 Ok(true)
             }
+            Err(error) if !is_loss(&error) => Err(Error::io("cannot read", &path)(error)),
             _ => Ok(false),
         }
     }
@@ -463,6 +447,8 @@ impl Store {
         };
 
         self.lists.remove(hash);
+        // Most originals have no digests.
+        drop(fs::remove_file(self.digests_path(hash)));
         self.forget_verified(hash);
         self.frame_lists.forget(hash);
         self.unlabelled.lock().remove(hash);
