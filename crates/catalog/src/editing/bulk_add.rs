@@ -1,7 +1,7 @@
 //! Pure: adds several subclips and comments atomically.
 //!
-//! The additions are first applied to a scratch catalogue that holds only their videos. This dry
-//! run performs the usual checks, at a cost that doesn't depend on the size of the library.
+//! The additions are first applied to a clone of the catalogue. This dry run performs the usual
+//! checks, at a cost that depends neither on the library nor on what the videos already have.
 
 use protocol::Record;
 use protocol::codec;
@@ -133,27 +133,25 @@ impl Catalog {
         by: Option<Actor>,
         additions: &[Addition],
     ) -> Result<(), Rejection> {
-        let mut scratch = Self::at_level(self.level());
-        let stamp = Stamp::new(0, self.at);
-        for addition in additions {
-            let video = addition.video();
+        let mut scratch = self.clone();
+        for (index, addition) in (0..).zip(additions) {
             let (create, drawings) = addition.clone().split();
             self.authorize(by, &create)?;
-            match self
-                .video_with(addition)
-                .or_else(|| scratch.video_with(addition))
-            {
+            match scratch.video_with(addition) {
                 // This is a retried command: the proposer didn't receive the first reply.
-                Some(known) if known == video => continue,
+                Some(known) if known == addition.video() => continue,
                 Some(_) => {
                     let what = "a subclip or comment with this id".to_owned();
                     return Err(Rejection::exists(what));
                 }
                 None => {}
             }
-            if scratch.video(video).is_none() {
-                self.copy_video(video, &mut scratch)?;
-            }
+
+            // No log entry has this many commands, so the derived ids can't be in use.
+            let stamp = Stamp {
+                sequence: u16::MAX,
+                ..Stamp::new(index, self.at)
+            };
             let mut context = Context::new(self.at, stamp, by);
             scratch.dispatch(&mut context, create)?;
             for drawing in drawings {
@@ -170,24 +168,5 @@ impl Catalog {
             Addition::Subclip(new) => self.subclip(new.subclip).map(|subclip| subclip.video),
             Addition::Comment(new, _) => self.comment(new.comment).map(|comment| comment.video),
         }
-    }
-
-    /// Copies a video into the scratch catalogue `into`, with all records that count against the
-    /// video's limits.
-    fn copy_video(&self, id: VideoId, into: &mut Self) -> Result<(), Rejection> {
-        into.load_video(self.video_or_refuse(id)?);
-        for subclip in self.subclips_of_video(id) {
-            into.load_subclip((**subclip).clone());
-        }
-        for comment in self.comments_of_video(id) {
-            into.load_comment(comment.clone());
-            for reply in self.replies_of_comment(comment.id) {
-                into.load_reply(reply.clone());
-            }
-            for stroke in self.strokes(comment.id) {
-                into.put_stroke(stroke.clone());
-            }
-        }
-        Ok(())
     }
 }

@@ -20,7 +20,7 @@ use crate::library::video::Video;
 use crate::limits::PULLS_PER_VIDEO_MAX;
 use crate::outcome::{Rejection, Reply};
 use crate::rejection::Reason;
-use crate::render::generation::{Generation, Stage};
+use crate::render::generation::Generation;
 use crate::render::job::Job;
 
 /// A pulled file expires this long after it was last requested.
@@ -112,7 +112,7 @@ impl Catalog {
 
     /// The pulled files that have expired at `now`.
     pub fn expired_pulls(&self, now: Timestamp) -> impl Iterator<Item = GenerationId> {
-        let ids = self.index.generations.pulls.iter().copied();
+        let ids = self.index.generations.pulls.values().flatten().copied();
         ids.filter(move |id| self.has_pull_expired(*id, now))
     }
 
@@ -188,11 +188,8 @@ impl Catalog {
     }
 
     fn check_number_of_pulls(&self, video: VideoId) -> Result<(), Reason> {
-        let generations = self.index.generations.of_video(video);
-        let pulls = generations
-            .filter_map(|id| self.generation(id))
-            .filter(|generation| generation.pull.is_some() && generation.stage != Stage::Retired);
-        if pulls.count() >= PULLS_PER_VIDEO_MAX {
+        let pulls = self.index.generations.pulls.get(&video);
+        if pulls.is_some_and(|pulls| pulls.len() >= PULLS_PER_VIDEO_MAX) {
             return Err(Reason::TooManyPulls);
         }
         Ok(())

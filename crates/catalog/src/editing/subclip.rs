@@ -17,6 +17,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
+use crate::persistent::Set;
 use crate::rejection::Reason;
 
 /// One subclip.
@@ -70,6 +71,19 @@ impl Catalog {
         let set = self.index.subclips.by_video.get(&video);
         set.into_iter()
             .flatten()
+            .filter_map(|(.., id)| self.subclips.get(id))
+    }
+
+    /// Those of [`Self::subclips_of_video`] that have exactly `frames`. It reads no other record.
+    pub fn subclips_with_frames(
+        &self,
+        video: VideoId,
+        frames: FrameRange,
+    ) -> impl Iterator<Item = &std::sync::Arc<Subclip>> {
+        let set = self.index.subclips.by_video.get(&video);
+        set.into_iter()
+            .flatten()
+            .filter(move |(_, own, ..)| *own == frames)
             .filter_map(|(.., id)| self.subclips.get(id))
     }
 
@@ -236,9 +250,10 @@ impl Catalog {
     }
 
     pub(crate) fn check_number_of_subclips(&self, video: VideoId) -> Result<(), Rejection> {
+        let subclips = self.index.subclips.by_video.get(&video);
         limits::at_most(
             "the video's number of subclips",
-            count(self.subclips_of_video(video).count() + 1),
+            count(subclips.map_or(0, Set::len) + 1),
             count(limits::SUBCLIPS_PER_VIDEO_MAX),
         )
     }

@@ -30,8 +30,8 @@ pub(crate) struct GenerationIndex {
     pub(crate) by_recipe: Map<BlobHash, GenerationId>,
     /// The files that requests can share, by the hash of their specification.
     by_hash: Set<(BlobHash, GenerationId)>,
-    /// The pulled files that are not retired.
-    pub(crate) pulls: Set<GenerationId>,
+    /// The pulled files that are not retired, by video.
+    pub(crate) pulls: Map<VideoId, Set<GenerationId>>,
 }
 
 impl GenerationIndex {
@@ -68,7 +68,7 @@ impl GenerationIndex {
             if let Some(hash) = file_hash(old) {
                 self.by_hash.remove(&(hash, old.id));
             }
-            self.pulls.remove(&old.id);
+            unlink(&mut self.pulls, &old.video, &old.id);
             if let Some(key) = on_demand_key(old) {
                 self.on_demand.remove(&key);
                 self.active_renders.remove(&old.id);
@@ -84,8 +84,9 @@ impl GenerationIndex {
             self.by_recipe
                 .extend(recipe_key(new).map(|key| (key, new.id)));
             self.by_hash.extend(file_hash(new).map(|it| (it, new.id)));
-            let is_pulled = new.pull.is_some() && new.stage != Stage::Retired;
-            self.pulls.extend(is_pulled.then_some(new.id));
+            if new.pull.is_some() && new.stage != Stage::Retired {
+                link(&mut self.pulls, new.video, new.id);
+            }
             if let Some(key) = on_demand_key(new) {
                 self.on_demand.insert(key, new.id);
                 let has_failed = new.on_demand().is_some_and(|it| it.failure.is_some());

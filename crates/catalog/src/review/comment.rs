@@ -15,6 +15,7 @@ use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
 use crate::notify::mail::NoticeSubject;
 use crate::outcome::{self, Effect, Rejection};
+use crate::persistent::Set;
 use crate::rejection::Reason;
 
 /// Maximum number of top-level comments per video.
@@ -176,6 +177,20 @@ impl Catalog {
         let set = self.index.comments.by_video.get(&video);
         set.into_iter()
             .flatten()
+            .filter_map(|(_, id)| self.comment(*id))
+    }
+
+    /// Those of [`Self::comments_of_video`] that overlap `frames`. It reads no other record.
+    pub fn comments_in(
+        &self,
+        video: VideoId,
+        frames: FrameRange,
+    ) -> impl Iterator<Item = &Comment> {
+        let set = self.index.comments.by_video.get(&video);
+        set.into_iter()
+            .flatten()
+            .take_while(move |(own, _)| own.start < frames.end)
+            .filter(move |(own, _)| frames.start < own.end)
             .filter_map(|(_, id)| self.comment(*id))
     }
 
@@ -352,9 +367,10 @@ impl Catalog {
         context: &Context,
         video: VideoId,
     ) -> Result<(), Rejection> {
+        let comments = self.index.comments.by_video.get(&video);
         limits::at_most(
             "the video's number of comments",
-            count(self.comments_of_video(video).count() + 1),
+            count(comments.map_or(0, Set::len) + 1),
             room(context, count(COMMENTS_PER_VIDEO_MAX)),
         )
     }

@@ -67,7 +67,11 @@ pub(crate) async fn import(
         .map_err(refused)?;
     let (source, mut known) = api.catalog.read(|catalog| {
         let source = model::source(catalog, id)?;
-        Ok::<_, Error>((source, model::known(catalog, id)))
+        let all = FrameRange {
+            start: 0,
+            end: u64::MAX,
+        };
+        Ok::<_, Error>((source, model::known(catalog, id, all)))
     })?;
     let video = Video {
         filename: &source.filename,

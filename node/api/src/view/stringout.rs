@@ -125,8 +125,7 @@ fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource
     let clock = Clock::of(probe);
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
     let (conform, versions) = (source.conform, catalog.versions(video.id));
-    let comments = catalog.comments_of_video(video.id);
-    let comments = comments.filter(|it| conform.offsets(it.frames).is_some());
+    let comments = catalog.comments_in(video.id, conform.source);
     let is_audio = source.kind == ItemKind::Audio;
     let audio_rendition = audio::rendition(catalog, &source);
     Some(body::StringoutSource {

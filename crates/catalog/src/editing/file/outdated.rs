@@ -274,8 +274,7 @@ impl Catalog {
 
     /// The videos that have a subclip, a proxy or a pulled file, with repeats.
     fn videos_with_files(&self) -> impl Iterator<Item = VideoId> {
-        let pulls = self.index.generations.pulls.iter();
-        let pulls = pulls.filter_map(|id| Some(self.generation(*id)?.video));
+        let pulls = self.index.generations.pulls.keys().copied();
         let subclips = self.index.subclips.by_video.keys().copied();
         subclips.chain(self.videos_with_proxies()).chain(pulls)
     }

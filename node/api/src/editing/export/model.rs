@@ -17,6 +17,7 @@ use media::interchange::{
     Reel, Sequence, Source, Stringout, Subclip, TimecodeOrigin,
 };
 use protocol::id::{CommentId, ProxyId, VideoId};
+use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::review_link::Decision;
 use protocol::stringout::ItemKind;
@@ -370,13 +371,13 @@ fn approvals(catalog: &Catalog, id: VideoId) -> Vec<Approval> {
 }
 
 /// The exported comments and approvals of a video, so that they are recognised when an NLE's
-/// markers are imported again.
-pub(crate) fn known(catalog: &Catalog, id: VideoId) -> KnownComments {
+/// markers in `frames` are imported again.
+pub(crate) fn known(catalog: &Catalog, id: VideoId, frames: FrameRange) -> KnownComments {
     let mut known = KnownComments::default();
     for approval in approvals(catalog, id) {
         known.add_approval(&approval);
     }
-    for comment in catalog.comments_of_video(id) {
+    for comment in catalog.comments_in(id, frames) {
         let replies: Vec<String> = replies(catalog, comment.id).collect();
         known.add(&without_replies(comment), &replies);
     }

@@ -6,7 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeFrom;
 
 use api_types::editing::pull::LIST_NAME;
 use media::checksum::mhl;
@@ -24,6 +25,8 @@ pub(super) struct Names<'a> {
     template: &'a str,
     /// Folded, because Windows and macOS ignore case.
     taken: BTreeSet<String>,
+    /// The number to try next for each path, so that many namesakes don't each count from 1.
+    next_numbers: BTreeMap<String, RangeFrom<u64>>,
 }
 
 impl<'a> Names<'a> {
@@ -43,6 +46,7 @@ impl<'a> Names<'a> {
         Ok(Self {
             template,
             taken: taken.map(folded).collect(),
+            next_numbers: BTreeMap::new(),
         })
     }
 
@@ -60,15 +64,13 @@ impl<'a> Names<'a> {
         let values: Values = values.iter().map(plain).collect();
         let path = visible(&portable(&expand(tokens(self.template), &values)));
 
-        let mut paths = (1_u64..).map(|number| numbered(&path, number));
-        let free = paths.find(|path| self.is_free(path));
+        let numbers = self.next_numbers.entry(path.clone()).or_insert(1..);
+        let mut paths = numbers.map(|number| numbered(&path, number));
+        let is_taken = |path: String| self.taken.contains(&folded(&path));
+        let free = paths.find(|path| !with_extensions(path).any(is_taken));
         let free = free.expect("there are enough numbers");
         self.taken.insert(folded(&free));
         free
-    }
-
-    fn is_free(&self, path: &str) -> bool {
-        !with_extensions(path).any(|path| self.taken.contains(&folded(&path)))
     }
 }
 

@@ -22,6 +22,7 @@ use protocol::subclip::Clock;
 
 use crate::editing::error::EditError;
 use crate::editing::export::model;
+use crate::view::camera_name;
 
 /// The videos that match a file name or reel in the timeline.
 pub(crate) struct CandidateVideos {
@@ -96,15 +97,13 @@ impl CandidateVideos {
 /// A renamed `video` under the name of its file on its card or on external storage, if the timeline
 /// has that name. Delivered proxies and the camera's own files keep it.
 fn by_camera_name(catalog: &Catalog, filter: &NameFilter, video: &Video) -> Option<Candidate> {
-    let on_card = video.slots.first().map(|slot| slot.path.as_str());
-    let path = on_card.or_else(|| Some(video.in_place.as_deref()?.path.as_str()))?;
-    let name = path.rsplit('/').next()?;
+    let name = &camera_name(video);
     if video.sequence().is_some() || is_same(name, &video.filename) {
         return None;
     }
 
     let unnamed = Reel::None {
-        filename: name.to_owned(),
+        filename: name.clone(),
         namesake: String::new(),
     };
     if !filter.has_name(name) && !filter.has_reel(name, &unnamed, None) {
@@ -113,7 +112,7 @@ fn by_camera_name(catalog: &Catalog, filter: &NameFilter, video: &Video) -> Opti
 
     let renamed = candidate(catalog, video)?;
     Some(Candidate {
-        filename: name.to_owned(),
+        filename: name.clone(),
         reel: match renamed.reel {
             Reel::None { .. } => unnamed,
             reel @ Reel::OfFile(_) => reel,

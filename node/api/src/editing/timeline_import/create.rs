@@ -16,7 +16,7 @@ use node_base::runtime::blocking;
 use protocol::id::{SubclipId, VideoId};
 use uuid::Uuid;
 
-use super::plan::Plan;
+use super::plan;
 use crate::access::permissions::Access;
 use crate::editing::quality::Choice;
 use crate::editing::source::Source;
@@ -165,17 +165,11 @@ impl Draft {
     ) -> Result<(ImportedSubclip, u64), Error> {
         access.check(&self.catalog, Permission::Edit, cut.video_id)?;
         let source = Source::in_catalog(&self.catalog, cut.video_id)?;
-        let mut plan = Plan::new(Uuid::now_v7);
-        let event = plan.add_event(
-            &self.catalog,
-            &source,
-            cut,
-            request.handles,
-            request.mode.unwrap_or_default(),
-        )?;
-        let additions = plan.into_additions();
-        self.apply(Command::Add(additions.clone()))?;
-        self.additions.extend(additions);
+        let event = plan::event(&self.catalog, &source, cut, request, Uuid::now_v7)?;
+        if !event.additions.is_empty() {
+            self.apply(Command::Add(event.additions.clone()))?;
+            self.additions.extend(event.additions);
+        }
         let to_render = event.subclip.filter(|_| request.files);
         let error = to_render.and_then(|subclip| self.render(access, cut.video_id, subclip).err());
         let subclip = ImportedSubclip {
