@@ -82,9 +82,6 @@ ladder = [{ height = 360, video_kbps = 5000 }, { height = 108, video_kbps = 150 
 url = "file://${cluster.folder}/origin"
 shared = true
 nodes = ["berlin-1", "berlin-2"]
-[[site]]
-name = "berlin"
-has_origin = true
 ${deliveries.join("\n")}`;
 
   await cluster.form();

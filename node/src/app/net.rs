@@ -128,7 +128,7 @@ impl Net {
         peers: &node_cluster::Peers,
         uploads: &upload::Handle,
         vitals: &node_status::Handle,
-        (blobs, link): (&blob::Store, &Link),
+        (originals, link): (&blob::Fetcher, &Link),
         runner: &node_render::Handle,
         origin: &origin::Handle,
     ) -> transport::Router {
@@ -174,9 +174,8 @@ impl Net {
             .route(
                 BLOB.names(),
                 Arc::new(blob::Server {
-                    store: blobs.clone(),
+                    fetcher: originals.clone(),
                     link: link.clone(),
-                    catalog: peers.catalog.clone(),
                     admit: admit_with_pool_workers(),
                 }),
                 PEERS_MAX,

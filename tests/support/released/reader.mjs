@@ -35,9 +35,6 @@ const NEW_WARNINGS = [
   /^colour$/,
 ];
 
-/** The presets of the recorded proxies that can have a LUT. The upgrade to format level 7 marks those as outdated. */
-const PRESETS_WITH_LUT = new Set(["h264", "review", "client", "screener", "cutting", "subtitled"]);
-
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
   card: (id) => `cards/${id}`,
@@ -58,7 +55,8 @@ function corrected(then, now, path) {
   if (then.status === "virtual" && now.status === "ready" && /stringout/.test(path)) {
     return { ...then, status: "ready", progress_permille: 1000 };
   }
-  if (then.outdated === false && PRESETS_WITH_LUT.has(then.preset) && now.outdated) {
+  // Every recorded proxy has guessed colour tags or can have a LUT, so the upgrade to format level 7 marks it.
+  if (then.outdated === false && then.preset && now.outdated) {
     return { ...then, outdated: true, changed_inputs: ["earlier_release"] };
   }
   // Up to 0.4.0, a match by name was reported as a user's, with a flag.

@@ -3,6 +3,8 @@
 //! There, a file has no stored specification and only one reference. Its inputs are resolved when a
 //! job starts, `apply` plans its pieces, and some commands render proxies again.
 
+use std::collections::BTreeSet;
+
 use protocol::file::Spec;
 use protocol::id::{BlobHash, GenerationId, ProxyId, VideoId};
 use protocol::media::FrameRange;
@@ -67,7 +69,7 @@ impl Catalog {
     pub(crate) fn split_in_apply(&mut self, context: &mut Context, file: GenerationId) {
         if self.level.renders_files_in_pieces()
             && !self.level.stores_specs()
-            && let Some(plan) = self.plan_split(file, &|_| true)
+            && let Some(plan) = self.plan_split(file, &|_| true, &BTreeSet::new())
         {
             self.queue_pieces(context, plan);
         }
@@ -224,7 +226,9 @@ impl Catalog {
         let is_wrong = spec.keeps_metadata
             || spec.lut.is_some()
             || follows_lut
-            || preset.is_some_and(|it| it.codec == EditCodec::DnxhrHqx);
+            || preset.is_some_and(|it| {
+                it.codec == EditCodec::DnxhrHqx || had_other_transfer(video, it.codec)
+            });
 
         // Proxies followed their grade and their audio, but the files of subclips didn't.
         let has_audio_match = self.audio_matches_of(video.id).next().is_some();
@@ -249,4 +253,17 @@ impl Catalog {
             .map(|proxy| proxy.id)
             .collect()
     }
+}
+
+/// Whether 0.4.0 tagged a file of `video` with another transfer function than its frames have. The
+/// code points are those of ITU-T H.273.
+fn had_other_transfer(video: &Video, codec: EditCodec) -> bool {
+    let transfer = video.probe.as_deref().map(|it| it.video.colour.transfer);
+    if codec.is_review() {
+        // Only an image sequence kept another SDR curve than that of BT.709, such as sRGB.
+        return video.sequence().is_none() && matches!(transfer, Some(4 | 5 | 7..=10 | 13));
+    }
+
+    // An unspecified curve, with or without a gamma, and SMPTE ST 428 became BT.709.
+    matches!(transfer, Some(0 | 17))
 }

@@ -85,7 +85,7 @@ pub(crate) fn start(
         &peers,
         &uploads,
         &core.statuses,
-        (core.originals.store(), &core.link),
+        (&core.originals, &core.link),
         &handles.render.runner,
         &core.origin,
     );

@@ -200,8 +200,7 @@ async fn an_original_crosses_the_link_within_the_limit() {
     std::fs::write(&source, &bytes).unwrap();
     drop(holder.adopt(&source, &hash).unwrap());
     let server = blob::Server {
-        store: holder,
-        catalog: Handle::in_memory(NodeId(1)),
+        fetcher: Fetcher::alone(holder, Handle::in_memory(NodeId(1))),
         // Only the receiving site limits the transfer.
         link: Link::unlimited(),
         admit: Box::new(|_| Some(NodeId(3))),

@@ -20,6 +20,7 @@ mod partial;
 mod ranges;
 pub mod reading;
 pub mod register;
+mod relay;
 pub mod replicate;
 mod salvage;
 pub mod scrub;

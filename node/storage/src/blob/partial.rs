@@ -358,10 +358,11 @@ impl Parts {
         let (store, copying) = (self.fetcher.store().clone(), self.fetcher.incoming(hash));
         let verify_local = verify_chunk.clone();
         // The whole file may arrive meanwhile, because this node is to keep a copy.
+        self.fetcher.await_requested(hash, offset).await;
         let local = blocking(move || {
-            let path = store.readable(&hash).unwrap_or(copying);
             let mut bytes = vec![0; usize::try_from(length).ok()?];
-            let file = File::open(path).ok()?;
+            let stored = || File::open(store.readable(&hash)?).ok();
+            let file = File::open(copying).ok().or_else(stored)?;
             file.read_exact_at(&mut bytes, offset).ok()?;
             verify_local(&bytes)?;
             Some(bytes.into())

@@ -225,9 +225,12 @@ impl Peer {
             async move {
                 if let Some(bytes) = fetcher.fetched_chunk(blob, offset).await {
                     reused_bytes.fetch_add(length, Ordering::Relaxed);
-                    return Ok((offset, bytes));
+                    return Ok((offset, bytes, None));
                 }
-                Ok::<_, PeerError>((offset, read.await?))
+                // A render must not wait for a range that a bandwidth limit holds back.
+                let is_prompt = class != Class::Original || !self.meter.can_wait();
+                let mark = is_prompt.then(|| fetcher.mark_requested(blob, offset));
+                Ok::<_, PeerError>((offset, read.await?, mark))
             }
         };
         let mut parts = FuturesUnordered::new();
@@ -243,7 +246,7 @@ impl Peer {
             }
             tokio::select! {
                 Some(part) = parts.next() => {
-                    let (offset, bytes) = part?;
+                    let (offset, bytes, _mark) = part?;
                     file.write(offset, bytes).await?;
                 }
                 _ = adjust.tick() => {

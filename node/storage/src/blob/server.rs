@@ -1,11 +1,11 @@
-//! Serves ranges of the originals on this node's disk to other nodes.
+//! Serves ranges of the originals on this node's disk to other nodes, and those that it relays.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Catalog;
 use coordinator::raft::Handle;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, ready};
 use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
@@ -19,7 +19,8 @@ use tracing::debug;
 use transport::{Admit, Handler, stream as frames};
 
 use super::ranges::{FRAME_TIMEOUT, STALL_TIMEOUT};
-use super::{Store, reading};
+use super::relay::FoundRange;
+use super::{Fetcher, Store, reading};
 use crate::bandwidth::{Direction, Link, Meter};
 use crate::sequence;
 
@@ -31,8 +32,7 @@ const STREAMS_MAX: u32 = 192;
 
 /// Serves originals to other nodes.
 pub struct Server {
-    pub store: Store,
-    pub catalog: Handle,
+    pub fetcher: Fetcher,
     pub link: Link,
     pub admit: Admit,
 }
@@ -53,12 +53,9 @@ impl Server {
         let level = transport::level(&connection);
         let tasks = TaskTracker::new();
         while let Ok((send, receive)) = connection.accept_bi().await {
-            let (store, catalog) = (self.store.clone(), self.catalog.clone());
-            let meter = meter.clone();
+            let (fetcher, meter) = (self.fetcher.clone(), meter.clone());
             tasks.spawn(async move {
-                if let Err(error) =
-                    send_range(store, &catalog, node, &meter, level, send, receive).await
-                {
+                if let Err(error) = send_range(&fetcher, node, &meter, level, send, receive).await {
                     debug!(%node, %error, "cannot send a range of an original");
                 }
             });
@@ -116,17 +113,27 @@ async fn is_permitted(
     is_allowed() || (catalog.linearize().await.is_ok() && is_allowed())
 }
 
-/// Returns the size of the original and the requested range of it.
-async fn read_original(
-    store: &Store,
-    catalog: &Handle,
-    node: NodeId,
-    request: ReadRange,
-) -> Option<(u64, Bytes)> {
-    if !can_read(catalog, node, &request.blob).await {
+fn already_read((size_bytes, bytes): (u64, Bytes)) -> FoundRange {
+    (size_bytes, bytes.len() as u64, Box::pin(ready(Some(bytes))))
+}
+
+/// Finds the requested range of an original.
+async fn read_original(fetcher: &Fetcher, node: NodeId, request: ReadRange) -> Option<FoundRange> {
+    if !can_read(fetcher.catalog(), node, &request.blob).await {
         debug!(%node, blob = %request.blob, "refused an original that the worker's jobs don't read");
         return None;
     }
+    // In this order, a copy that arrives meanwhile is found.
+    match Box::pin(fetcher.relay_chunk(request)).await {
+        None => read_stored(fetcher.store(), request)
+            .await
+            .map(already_read),
+        relayed => relayed,
+    }
+}
+
+/// Returns the size of the original and the requested range of it, without asking another node.
+async fn read_stored(store: &Store, request: ReadRange) -> Option<(u64, Bytes)> {
     let (own, length) = (store.clone(), request.length.min(PART_BYTES));
     if let Some(pages) = request.pages {
         return blocking(move || reading::pages(&own, &request.blob, request.offset, pages)).await;
@@ -161,8 +168,7 @@ async fn read_frame(
 
 /// Answers one request for a range of an original.
 async fn send_range(
-    store: Store,
-    catalog: &Handle,
+    fetcher: &Fetcher,
     node: NodeId,
     meter: &Meter,
     level: FormatLevel,
@@ -171,12 +177,14 @@ async fn send_range(
 ) -> Result<(), frames::Error> {
     let request: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
     let found = match request.frame {
-        Some(frame) => read_frame(&store, catalog, node, frame, &request).await,
-        None => read_original(&store, catalog, node, request)
+        Some(frame) => read_frame(fetcher.store(), fetcher.catalog(), node, frame, &request)
+            .await
+            .map(already_read),
+        None => read_original(fetcher, node, request)
             .await
             .ok_or(RangeResponse::Missing),
     };
-    let (size_bytes, bytes) = match found {
+    let (size_bytes, length, bytes) = match found {
         Ok(found) => found,
         Err(response) => {
             frames::write_frame_at(level, &mut send, &response, FRAME_TIMEOUT).await?;
@@ -184,13 +192,17 @@ async fn send_range(
             return Ok(());
         }
     };
-    let length = bytes.len() as u64;
+    // A relay may need longer for the bytes than the peer waits for this header.
     let have = RangeResponse::Found { size_bytes, length };
     frames::write_frame(&mut send, &have, FRAME_TIMEOUT).await?;
     // Stop waiting for credit as soon as the peer cancels the range.
     let stopped = send.stopped();
+    let sent = async {
+        let bytes = bytes.await.unwrap_or_default();
+        send_data(meter, request.pacing, bytes, &mut send, &mut receive).await
+    };
     tokio::select! {
-        sent = send_data(meter, request.pacing, bytes, &mut send, &mut receive) => sent?,
+        sent = sent => sent?,
         _ = stopped => {}
     }
     drop(send.finish());

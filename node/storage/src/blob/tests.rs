@@ -49,8 +49,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
 
     let (endpoint, address) = fixture::endpoint(&identity, BLOB);
     let server = Server {
-        store: holder.clone(),
-        catalog: raft::Handle::in_memory(HOLDER),
+        fetcher: Fetcher::alone(holder.clone(), raft::Handle::in_memory(HOLDER)),
         link: Link::unlimited(),
         admit: Box::new(|_| Some(ME)),
     };

@@ -24,6 +24,7 @@ use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::peer_name;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use tokio::sync::watch;
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::{debug, info, warn};
 use transport::{DialError, Pool, stream as frames};
 
@@ -119,6 +120,8 @@ struct Inner {
     /// Nodes that sent corrupt data; they are asked last.
     distrusted: Mutex<BTreeSet<(NodeId, BlobHash)>>,
     partials: Partials,
+    /// The chunks that whole transfers have requested. A token is cancelled once its chunk is written.
+    requested: Mutex<BTreeMap<(BlobHash, u64), CancellationToken>>,
 }
 
 /// The state that all callers who want the same original share.
@@ -199,6 +202,7 @@ impl Fetcher {
                 verifications: Mutex::default(),
                 distrusted: Mutex::default(),
                 partials: Partials::default(),
+                requested: Mutex::default(),
             }),
         }
     }
@@ -249,6 +253,21 @@ impl Fetcher {
 
     pub(super) fn partials(&self) -> &Partials {
         &self.inner.partials
+    }
+
+    /// Makes renders wait for the chunk at `offset` until the guard is dropped, instead of fetching it.
+    pub(super) fn mark_requested(&self, hash: BlobHash, offset: u64) -> DropGuard {
+        let (mut requested, token) = (self.inner.requested.lock(), CancellationToken::new());
+        requested.retain(|_, token| !token.is_cancelled());
+        requested.insert((hash, offset), token.clone());
+        token.drop_guard()
+    }
+
+    pub(super) async fn await_requested(&self, hash: BlobHash, offset: u64) {
+        let token = self.inner.requested.lock().get(&(hash, offset)).cloned();
+        if let Some(token) = token {
+            token.cancelled().await;
+        }
     }
 
     /// Ensures that the original is on this node, complete and verified.
@@ -509,7 +528,7 @@ impl Fetcher {
 
     /// Fetches the whole original from the first node that supplies it.
     async fn fetch(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
-        let (size_bytes, holders) = self.holders(hash)?;
+        let (size_bytes, holders) = self.sources(hash)?;
         let objects = self.objects(hash);
         if holders.is_empty() && objects.is_empty() {
             return Err(Error::Alone);
@@ -590,12 +609,7 @@ impl Fetcher {
     pub(crate) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
         let me = self.inner.catalog.node();
         let is_in_bucket = self.inner.store.object(&hash).is_some();
-        let mut unreachable = self.inner.catalog.offline_nodes();
-        {
-            let mut failed_at = self.inner.failed_at.lock();
-            failed_at.retain(|_, at| at.elapsed() < UNREACHABLE_FOR);
-            unreachable.extend(failed_at.keys());
-        }
+        let unreachable = self.unreachable_nodes();
         self.inner.catalog.read(|catalog| {
             let video = catalog
                 .originals_of_blob(&hash)
@@ -631,6 +645,25 @@ impl Fetcher {
         })
     }
 
+    pub(super) fn unreachable_nodes(&self) -> BTreeSet<NodeId> {
+        let mut unreachable = self.inner.catalog.offline_nodes();
+        let mut failed_at = self.inner.failed_at.lock();
+        failed_at.retain(|_, at| at.elapsed() < UNREACHABLE_FOR);
+        unreachable.extend(failed_at.keys());
+        unreachable
+    }
+
+    /// Starts to time a transfer from `node`; the result takes its size. A transfer from a relay says
+    /// nothing about the way to that node.
+    fn measure(&self, hash: BlobHash, node: NodeId) -> impl FnOnce(u64) {
+        let (started, is_relayed) = (Instant::now(), self.is_relay(hash, node));
+        move |bytes| {
+            if !is_relayed {
+                self.inner.speeds.record(node, bytes, started.elapsed());
+            }
+        }
+    }
+
     async fn fetch_from(
         &self,
         hash: BlobHash,
@@ -641,10 +674,8 @@ impl Fetcher {
     ) -> Result<(), PeerError> {
         let peer = self.connect(node, address).await?;
         let path = self.incoming(hash);
-        let started = Instant::now();
-        let class = transfer.class.subscribe();
-        let received = peer.download(self, hash, size_bytes, &path, class).await?;
-        self.inner.speeds.record(node, received, started.elapsed());
+        let (record, class) = (self.measure(hash, node), transfer.class.subscribe());
+        record(peer.download(self, hash, size_bytes, &path, class).await?);
         if self.adopt(hash, size_bytes, path, None).await? {
             return Ok(());
         }
@@ -729,7 +760,7 @@ impl Fetcher {
         length: u64,
         verify_chunk: impl Fn(&[u8]) -> Option<T> + Clone + Send + 'static,
     ) -> Result<(Bytes, T), Error> {
-        let (size_bytes, holders) = self.holders(hash)?;
+        let (size_bytes, holders) = self.sources(hash)?;
         let objects = self.objects(hash);
         if holders.is_empty() && objects.is_empty() {
             return Err(Error::Alone);
@@ -739,10 +770,9 @@ impl Fetcher {
         for (node, address) in holders {
             let read = async {
                 let peer = self.connect(node, &address).await?;
-                let started = Instant::now();
+                let record = self.measure(hash, node);
                 let bytes = peer.read_part(hash, offset, end).await?;
-                let received = bytes.len() as u64;
-                self.inner.speeds.record(node, received, started.elapsed());
+                record(bytes.len() as u64);
                 let (verify_chunk, read) = (verify_chunk.clone(), bytes.clone());
                 let proof = blocking(move || verify_chunk(&read)).await;
                 let Some(proof) = proof else {

@@ -66,15 +66,14 @@ async fn an_in_place_frame_is_read_through_another_node_until_it_changes() {
     let store = |name: &str| Store::open(dir.path().join(name).join("blobs")).unwrap();
     let (endpoint, address) = fixture::endpoint(&identity, BLOB);
     let server = Server {
-        store: store("mounter"),
-        catalog: catalog(MOUNTER, &address).await,
+        fetcher: Fetcher::alone(store("mounter"), catalog(MOUNTER, &address).await),
         link: Link::unlimited(),
         admit: Box::new(|_| Some(ME)),
     };
-    server.store.read_in_place(InPlace {
+    server.fetcher.store().read_in_place(InPlace {
         folders: [("farm".to_owned(), farm.clone())].into(),
         buckets: [].into(),
-        catalog: server.catalog.clone(),
+        catalog: server.fetcher.catalog().clone(),
     });
     let shutdown = CancellationToken::new();
     let router = Router::default().route(BLOB.names(), Arc::new(server), 100);

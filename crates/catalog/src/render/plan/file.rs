@@ -2,6 +2,8 @@
 //!
 //! The scheduler puts the plan into a command, so the figures can change without a format level.
 
+use std::collections::BTreeSet;
+
 use protocol::file::{Output, Spec};
 use protocol::id::GenerationId;
 use protocol::media::probe::{Keyframes, Probe};
@@ -53,16 +55,18 @@ impl Catalog {
         }
     }
 
-    /// The pieces of the queued `file`; `None` if it is one job, or has been split.
+    /// The pieces of the queued `file`; `None` if it is one job, or has been split. The nodes
+    /// at `far_sites` have reported that they reach the origin through another site.
     pub(crate) fn plan_split(
         &self,
         file: GenerationId,
         is_online: IsOnline<'_>,
+        far_sites: &BTreeSet<&str>,
     ) -> Option<SplitFile> {
         let (generation, _) = self.splittable(file)?;
         let (video, spec) = (self.video(generation.video)?, self.spec_of(file)?);
         let is_copy = matches!(spec.output, Output::Copy(_));
-        if is_copy || !self.can_join() || (spec.is_proxy && self.is_on_location(video)) {
+        if is_copy || !self.can_join() || (spec.is_proxy && self.is_on_location(video, far_sites)) {
             return None;
         }
 
@@ -135,13 +139,13 @@ impl Catalog {
 
     /// Whether `video` is at a site with one rendering node, across a link from the origin. Pieces
     /// would be no faster there, and the file would come back over the link after its join.
-    fn is_on_location(&self, video: &Video) -> bool {
+    fn is_on_location(&self, video: &Video, far_sites: &BTreeSet<&str>) -> bool {
         self.home_site(video).is_some_and(|home| {
             let origin_sites = self.origin_sites();
+            let is_declared_far = !origin_sites.is_empty() && !origin_sites.contains(&home);
             let renderers = self.permanent_members().filter(|it| it.slots > 0);
 
-            !origin_sites.is_empty()
-                && !origin_sites.contains(&home)
+            (is_declared_far || far_sites.contains(home))
                 && renderers.filter(|node| node.site == home).count() == 1
                 && self.pools().all(|pool| pool.site != home)
         })

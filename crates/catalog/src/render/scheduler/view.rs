@@ -532,7 +532,7 @@ impl View {
         for job in pool::hidden_jobs(catalog, &view, now) {
             view.waiting.insert(job.id, describe(job));
         }
-        split::plan_files(catalog, &mut view, now);
+        split::plan_files(catalog, vitals, &mut view, now);
         view.on_demand = OnDemandView::of(catalog, &view);
         view.short_videos = ShortVideos::of(catalog, &view);
         view.cached = cached_originals(catalog, &view, now);

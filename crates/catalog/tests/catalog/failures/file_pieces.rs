@@ -176,6 +176,23 @@ fn a_job_shares_the_cores_with_the_queue_and_gets_fewer_after_a_crash() {
 }
 
 #[test]
+fn a_proxy_is_one_job_if_its_sites_only_node_reaches_the_origin_through_another_site() {
+    let mut farm = Farm::without_proxy(FormatLevel::NEWEST, 1, 3001);
+    let mut far = node(2);
+    far.site = "far".to_owned();
+    farm.apply(commands::announce(far));
+    let created = farm.0.apply(at_ms(0), create_proxy("prores-proxy"));
+    created.reply.expect("in order");
+
+    for (through, splits) in [(vec![], 1), (vec![node(2).name], 0)] {
+        let mut report = testkit::cluster::status_report(NODE, at_ms(0));
+        report.origin.through = through;
+        let view = View::of(&farm.0.catalog, &[(NODE, report)].into(), at_ms(0));
+        assert_eq!(view.splits.len(), splits);
+    }
+}
+
+#[test]
 fn a_join_follows_the_origin_to_its_new_site() {
     let mut farm = Farm::new();
     let mut far = node(3);

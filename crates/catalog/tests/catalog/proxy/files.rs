@@ -42,6 +42,10 @@ struct Studio {
 
 impl Studio {
     fn at_level(level: FormatLevel) -> Self {
+        Self::with_transfer(level, 1)
+    }
+
+    fn with_transfer(level: FormatLevel, transfer: u16) -> Self {
         let mut studio = Self {
             world: World::at_level(level),
             replacer: Replacer::default(),
@@ -49,7 +53,8 @@ impl Studio {
         };
         studio.apply(commands::announce(node(1)));
 
-        let (video, mut audio) = (probe(1920, 1080, 100, true), probe(2, 2, 100, true));
+        let (mut video, mut audio) = (probe(1920, 1080, 100, true), probe(2, 2, 100, true));
+        video.video.colour.transfer = transfer;
         audio.video = VideoTrack::plain(audio.video.frame_rate, 4_000_000_000);
         for (number, name, found) in [(1, "a.mov", video), (2, "b.wav", audio)] {
             add(&mut studio.world, number, name, 0);
@@ -416,6 +421,19 @@ fn the_upgrade_marks_a_file_that_may_have_a_removed_lut() {
     studio.apply(commands::raise_level(FormatLevel::new(7)));
     let changes = studio.catalog().changes_of(studio.file("h264"));
     assert_eq!(changes, [Change::EarlierRelease]);
+}
+
+#[test]
+fn the_upgrade_marks_a_proxy_whose_transfer_function_was_guessed() {
+    for (transfer, is_marked) in [(0, true), (1, false), (13, false), (17, true), (18, false)] {
+        let mut studio = Studio::with_transfer(FormatLevel::new(6), transfer);
+        studio.add_proxy(1, "prores-lt");
+        studio.render();
+
+        studio.apply(commands::raise_level(FormatLevel::new(7)));
+        let is_outdated = studio.catalog().is_outdated(studio.file("prores-lt"));
+        assert_eq!(is_outdated, is_marked, "transfer function {transfer}");
+    }
 }
 
 /// What a user has set. The property test derives each file's inputs from this, and not from the
