@@ -101,15 +101,9 @@ pub fn encoded_kbps(video: &VideoTrack, size_bytes: u64) -> u32 {
 /// # Errors
 /// The reason why they can't, as a clause to embed in a sentence.
 pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
-    if video.codec != "h264" {
-        return Err("smart rendering requires H.264");
-    }
-    if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
-        return Err("smart rendering requires 8-bit 4:2:0 H.264");
-    }
-    // Encoded frames would have another range, gamut or bit depth than the copied ones.
-    if video.hdr || video.colour.full_range || matches!(video.colour.primaries, 9 | 11 | 12) {
-        return Err("smart rendering does not support HDR, wide-gamut or full-range video");
+    let is_hevc = matches!(&*video.codec, "h265" | "hevc");
+    if video.codec != "h264" && !is_hevc {
+        return Err("smart rendering requires H.264 or HEVC");
     }
     if video.variable_frame_rate {
         return Err("smart rendering requires a constant frame rate");
@@ -117,14 +111,28 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     if video.field_order != "progressive" {
         return Err("smart rendering does not support interlaced video");
     }
-    if !video.geometry.is_identity() {
-        return Err("smart rendering does not support cropped or mirrored video");
-    }
-    if video.rotation != 0 || video.coded != video.display {
-        return Err("smart rendering does not support rotated or anamorphic video");
-    }
     if video.coded != video.coded.even() {
         return Err("smart rendering requires an even width and height");
+    }
+    if is_hevc {
+        return match (video.bit_depth, video.chroma.as_str()) {
+            (8 | 10, "4:2:0" | "4:2:2") => Ok(()),
+            _ => Err("smart rendering requires HEVC in 4:2:0 or 4:2:2, with 8 or 10 bits"),
+        };
+    }
+
+    if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
+        return Err("smart rendering requires 8-bit 4:2:0 H.264");
+    }
+    // Encoded frames would have another range, gamut or bit depth than the copied ones.
+    if video.hdr || video.colour.full_range || matches!(video.colour.primaries, 9 | 11 | 12) {
+        return Err("smart rendering does not support HDR, wide-gamut or full-range H.264");
+    }
+    if !video.geometry.is_identity() {
+        return Err("smart rendering does not support cropped or mirrored H.264");
+    }
+    if video.rotation != 0 || video.coded != video.display {
+        return Err("smart rendering does not support rotated or anamorphic H.264");
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Pure: reads the bit fields of codec headers.
+//! Pure: reads and writes the bit fields of codec headers.
 
 /// Reads bits, most significant first. Its methods return `None` at the end of the data.
 #[derive(Debug)]
@@ -10,6 +10,11 @@ pub struct Bits<'a> {
 impl<'a> Bits<'a> {
     pub const fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, at: 0 }
+    }
+
+    /// The number of bits that have been read.
+    pub const fn position(&self) -> usize {
+        self.at
     }
 
     /// Reads `count` bits, and returns the last 32 of them.
@@ -48,4 +53,18 @@ impl<'a> Bits<'a> {
             -(code / 2)
         })
     }
+}
+
+/// Packs `bits` and a `byte_alignment()` into bytes, with emulation prevention.
+pub fn pack(bits: &[bool]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for chunk in [bits, &[true]].concat().chunks(8) {
+        let byte = chunk.iter().fold(0, |byte, bit| byte << 1 | u8::from(*bit));
+        let byte = byte << (8 - chunk.len());
+        if byte <= 3 && bytes.ends_with(&[0, 0]) {
+            bytes.push(3);
+        }
+        bytes.push(byte);
+    }
+    bytes
 }

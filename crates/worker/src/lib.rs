@@ -233,6 +233,7 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
                 gpu,
                 input,
                 output,
+                part: None,
             }
             .run(&mut progress)?
         }

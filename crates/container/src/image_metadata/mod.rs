@@ -11,7 +11,7 @@ mod matroska;
 mod mp4;
 mod mxf;
 mod orientation;
-mod vui;
+pub(crate) mod vui;
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,7 @@
 //! Reads the colour tags in the VUI of an H.264 or HEVC sequence parameter set.
 
+use std::ops::Range;
+
 use super::ColourTags;
 use crate::bits::Bits;
 use crate::coded_frames::{H264, unescape};
@@ -24,6 +26,28 @@ pub(super) fn of_h264(payload: &[u8]) -> Option<ColourTags> {
 pub(super) fn of_hevc(payload: &[u8]) -> Option<ColourTags> {
     let bytes = unescape(payload, SPS_MAX_BYTES);
     let bits = &mut Bits::new(&bytes);
+    skip_to_hevc_vui(bits)?;
+    vui(bits)
+}
+
+/// The bits of an HEVC `sps` with the aspect ratio, overscan, colours and chroma siting, not counting
+/// emulation prevention. The range is empty if it has no VUI.
+pub(crate) fn hevc_appearance(sps: &[u8]) -> Option<Range<usize>> {
+    let bytes = unescape(sps, SPS_MAX_BYTES);
+    let bits = &mut Bits::new(&bytes);
+    bits.read(16)?;
+    skip_to_hevc_vui(bits)?;
+
+    let start = bits.position() + 1;
+    vui(bits)?;
+    if bits.position() > start && bits.flag()? {
+        skip_codes(bits, 2)?;
+    }
+    Some(start..bits.position())
+}
+
+/// Reads an SPS after its NAL unit header up to its VUI, and returns the coded width and height.
+pub(crate) fn skip_to_hevc_vui(bits: &mut Bits<'_>) -> Option<[u32; 2]> {
     let sub_layers = bits.read(8)? >> 1 & 7;
     skip_profiles(bits, sub_layers)?;
 
@@ -32,7 +56,7 @@ pub(super) fn of_hevc(payload: &[u8]) -> Option<ColourTags> {
     if bits.unsigned()? == 3 {
         bits.flag()?;
     }
-    skip_codes(bits, 2)?;
+    let size = [bits.unsigned()?, bits.unsigned()?];
     if bits.flag()? {
         skip_codes(bits, 4)?;
     }
@@ -61,8 +85,7 @@ pub(super) fn of_hevc(payload: &[u8]) -> Option<ColourTags> {
     }
 
     // The flags for temporal MVP and intra smoothing.
-    bits.read(2)?;
-    vui(bits)
+    bits.read(2).map(|_| size)
 }
 
 /// Reads `vui_parameters_present_flag` and the start of the VUI, which both codecs share.

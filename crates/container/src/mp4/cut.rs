@@ -7,7 +7,7 @@
 use protocol::media::{FrameRange, FrameRate};
 
 use super::movie::{Kind, Movie, Track};
-use super::samples::{Edges, MAX_FRAMES, Sample, in_order};
+use super::samples::{Edges, Sample, in_order};
 
 /// The samples to copy from all tracks, and their timing.
 #[derive(Debug, Default)]
@@ -41,21 +41,9 @@ pub struct TrackCut<'a> {
     /// Added to all composition offsets, so that no sample is presented before the first decoding
     /// time.
     pub shift: i64,
-    /// Replacement for the source's `avcC` record, with the parameter sets of two encodings under
-    /// distinct ids.
+    /// Replacement for the source's `avcC` or `hvcC` record, with the parameter sets of two encodings
+    /// under distinct ids.
     pub parameter_sets: Option<Vec<u8>>,
-}
-
-/// The point at which smart rendering switches from encoding to copying.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Seam {
-    /// The source frames from the in point up to the seam.
-    pub head: FrameRange,
-    /// Presentation times of those frames, followed by that of the first copied frame, in ticks of
-    /// the track.
-    pub starts: Vec<i64>,
-    /// Range of samples to copy, starting at the keyframe. The end is exclusive.
-    pub samples: (usize, usize),
 }
 
 /// Samples that are written contiguously.
@@ -136,9 +124,6 @@ const PREROLL_MS: u64 = 80;
 
 /// Chunks per second. Players read video and audio together, so the tracks are interleaved.
 const CHUNKS_PER_SECOND: u32 = 2;
-
-/// Number of frames after a keyframe to check for leading frames. H.264 reorders at most 16.
-const CLOSED_WITHIN: usize = 64;
 
 /// Maximum number of chunks per track, enough for five days.
 const CHUNKS_MAX: usize = 1_000_000;
@@ -286,71 +271,6 @@ impl<'a> Cut<'a> {
         cut.shorten_first_sample();
         Some(cut)
     }
-
-    /// Finds the first keyframe after the in point that starts a closed GOP, so that everything
-    /// from it on can be copied. All frames decoded before it are displayed before it, and all
-    /// frames decoded after it are displayed after it.
-    ///
-    /// # Errors
-    /// The movie cannot be cut this way.
-    pub fn seam(movie: &Movie<'_>, frames: FrameRange) -> Result<Option<Seam>, Error> {
-        let video = movie
-            .video()
-            .ok_or_else(|| Error::damaged("there is no video track"))?;
-        let window = Window::of(video, movie.timescale)?;
-        if video.samples.count() > MAX_FRAMES {
-            return Err(Error::TooManyFrames);
-        }
-        let samples: Vec<Sample> = video.samples.iter().collect();
-        let mut times: Vec<i64> = samples.iter().map(|sample| sample.time).collect();
-        times.sort_unstable();
-        // Count from the first frame whose midpoint is displayed, as [`DisplayedFrames`] does.
-        let hidden = if video.edits.is_empty() {
-            0
-        } else {
-            let edges = Edges::of(&times);
-            let pairs = times.windows(2);
-            let hidden = pairs.take_while(|pair| edges.is_over(pair[0], pair[1], window.from));
-            hidden.count()
-        };
-        let rank = |frame: u64| usize::try_from(frame).ok()?.checked_add(hidden);
-        let (Some(start), Some(end)) = (rank(frames.start), rank(frames.end)) else {
-            return Ok(None);
-        };
-        // Give up if an edit trims part of the first frame, because a shortened frame does not fit
-        // the encoder's constant frame duration.
-        if !video.edits.is_empty() && times.get(start).is_none_or(|time| *time < window.from) {
-            return Ok(None);
-        }
-        let mut latest = i64::MIN;
-        for (index, sample) in samples.iter().enumerate() {
-            let here = times.partition_point(|time| *time < sample.time);
-            let closed = || {
-                let later = samples[index + 1..].iter();
-                latest < sample.time
-                    && later
-                        .take(CLOSED_WITHIN)
-                        .all(|other| other.time > sample.time)
-            };
-            if sample.sync && here > start && here < end && closed() {
-                let Some(starts) = times.get(start..=here) else {
-                    return Ok(None);
-                };
-                let over = times.get(end).copied().unwrap_or(i64::MAX);
-                let needed = samples.iter().rposition(|other| other.time <= over);
-                return Ok(Some(Seam {
-                    head: FrameRange {
-                        start: frames.start,
-                        end: frames.start + (here - start) as u64,
-                    },
-                    starts: starts.to_vec(),
-                    samples: (index, needed.map_or(samples.len(), |last| last + 1)),
-                }));
-            }
-            latest = latest.max(sample.time);
-        }
-        Ok(None)
-    }
 }
 
 impl<'a> TrackCut<'a> {
@@ -480,19 +400,6 @@ impl<'a> TrackCut<'a> {
         for span in self.chunks.iter_mut().flat_map(|chunk| &mut chunk.spans) {
             span.file = file;
         }
-    }
-
-    /// The samples after `seam`, which are all copied from the source.
-    ///
-    /// # Errors
-    /// The index is damaged.
-    pub fn behind(track: &'a Track<'a>, seam: &Seam) -> Result<Self, Error> {
-        let start = seam
-            .starts
-            .last()
-            .copied()
-            .ok_or_else(|| Error::in_track(track, "the splice point has no frame"))?;
-        Self::of(track, seam.samples, start, LateFrame::default())
     }
 
     /// Iterates over the spans of all chunks.

@@ -2,7 +2,6 @@
 
 pub mod annex_b;
 pub mod audio_packets;
-pub mod avcc;
 pub mod channels;
 pub mod cut;
 pub mod demux_patch;
@@ -22,6 +21,7 @@ pub mod palette;
 pub mod random_access;
 pub mod remux;
 pub mod samples;
+pub mod splice;
 pub mod timed_text;
 mod transfer;
 pub mod write;

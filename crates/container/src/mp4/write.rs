@@ -599,7 +599,7 @@ fn descriptions(
         let fixed = rest.get(..VISUAL_ENTRY).ok_or_else(too_short)?;
         copy.bytes(fixed);
         for (kind, content) in Boxes::new(&rest[VISUAL_ENTRY..]) {
-            let sets = parameter_sets.filter(|_| &kind == b"avcC");
+            let sets = parameter_sets.filter(|_| matches!(&kind, b"avcC" | b"hvcC"));
             let mut content = sets.unwrap_or(content).to_vec();
             if let Some(transfer) = transfer {
                 transfer::declare(kind, &mut content, transfer);

@@ -41,15 +41,6 @@ pub(crate) fn outside_attempt<T>(read: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Numbers the damage in the source's frames, after a part that starts at `first` has been decoded.
-pub(crate) fn shift_damage(first: i64) {
-    ATTEMPT.with_borrow(|attempt| {
-        if let Some(check) = attempt.as_ref().and_then(|it| it.check.as_ref()) {
-            check.shift_damage(first);
-        }
-    });
-}
-
 /// The threads of the current attempt. Probes and posters have no attempts, because they never use
 /// frame threads.
 pub(super) fn threads() -> Option<Threads> {

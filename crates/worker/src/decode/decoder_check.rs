@@ -167,13 +167,6 @@ impl DecoderCheck {
     pub(crate) fn damage(&self) -> Vec<FrameRange> {
         self.0.lock().damage.clone()
     }
-
-    pub(super) fn shift_damage(&self, frames: i64) {
-        for damage in &mut self.0.lock().damage {
-            damage.start = damage.start.saturating_add_signed(frames);
-            damage.end = damage.end.saturating_add_signed(frames);
-        }
-    }
 }
 
 fn watch_input(coded: &gst::Pad) -> Arc<Mutex<Evidence>> {

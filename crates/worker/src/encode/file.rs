@@ -5,6 +5,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use container::first_gop::FrameType;
+use container::mp4::splice::hevc::{self, Hvcc};
 use protocol::failure::Failure;
 use protocol::gpu::GpuEncoder;
 use protocol::media::probe::{Alpha, Colour, VideoTrack};
@@ -17,8 +19,8 @@ use super::keyframe_request::is_sync_sample;
 use super::prores::Prores;
 use super::{dnxhr, short_gop};
 use crate::base::pipeline::{
-    Element, Pipeline, Running, app_sink, branch, chain, element, filter_buffers, internal, pad_of,
-    queue, sample_bytes, sample_time,
+    Element, Pipeline, Running, app_sink, branch, caps, chain, codec_data, element, filter_buffers,
+    internal, pad_of, queue, sample_bytes, sample_time,
 };
 use crate::decode::elements::is_progressive;
 
@@ -30,6 +32,14 @@ const CBR_THREADS_MAX: u16 = 8;
 /// The options of a subclip. Half the look-ahead of a ladder gives the same quality at the source's bit
 /// rate. x264's first quantiser can be far too coarse, and a short subclip ends before it is corrected.
 const CBR_OPTIONS: &str = "rc-lookahead=10:qpmax=30";
+/// The encoder of a [`Head::Hevc`]. Not every build of GStreamer has it.
+pub(crate) const X265: &str = "x265enc";
+/// Its constant quantiser, which is visually lossless.
+const X265_QUANTISER: u32 = 12;
+/// With more frame threads, x265 can hang. Without B-frames, a decoder has output all frames before the
+/// copied keyframe can make it discard any. At this quantiser, a better search only saves a few bits.
+const X265_OPTIONS: &str = "frame-threads=1:bframes=0:rc-lookahead=0:open-gop=0:repeat-headers=1:\
+    info=0:allow-non-conformance=1:rd=1:max-merge=1:no-deblock=1";
 /// Keyframe interval. It is short because users step through files frame by frame.
 const GOP_MS: u64 = 1000;
 
@@ -55,8 +65,21 @@ pub(crate) struct FileEncoder<'a> {
 pub(crate) struct SourceRate {
     pub(crate) kbps: u32,
     pub(crate) is_10_bit: bool,
-    /// The id of the parameter sets, if the frames share a track with copied ones.
-    pub(crate) sps_id: Option<u32>,
+    pub(crate) head: Option<Head>,
+}
+
+/// The settings for frames that share a track with copied ones.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Head {
+    /// The id of the parameter sets.
+    H264 { sps_id: u32 },
+    /// HEVC instead of H.264.
+    Hevc {
+        /// The size of the smallest coding block. Larger ones are faster.
+        block_size: u32,
+        /// The source's alternative transfer characteristics.
+        preferred_transfer: Option<u16>,
+    },
 }
 
 /// An encoded frame.
@@ -74,6 +97,7 @@ pub(crate) struct Packet {
 #[derive(Debug)]
 pub(crate) struct Packer {
     codec: EditCodec,
+    is_hevc: bool,
     colour: Colour,
     /// Our own encoder, which gets raw frames from the lane.
     prores: Option<Prores>,
@@ -85,6 +109,14 @@ impl FileEncoder<'_> {
         match self.codec {
             EditCodec::H264Intra | EditCodec::H264 => 1,
             _ => self.threads.max(1),
+        }
+    }
+
+    /// The name of the codec in a probe result.
+    pub(crate) fn family(&self) -> &'static str {
+        match self.source_rate.and_then(|rate| rate.head) {
+            Some(Head::Hevc { .. }) => "hevc",
+            _ => self.codec.family(),
         }
     }
 
@@ -116,7 +148,7 @@ impl FileEncoder<'_> {
 
     /// Makes the adjustments that depend on the number of frames. Call this before `running` starts.
     pub(crate) fn adjust(&self, running: &Running) -> Result<(), Failure> {
-        let Some(rate) = self.source_rate else {
+        let Some(rate) = self.source_rate.filter(|_| self.family() == "h264") else {
             return Ok(());
         };
 
@@ -129,6 +161,7 @@ impl FileEncoder<'_> {
     pub(crate) fn packer(&self) -> Packer {
         Packer {
             codec: self.codec,
+            is_hevc: self.family() == "hevc",
             colour: self.colour,
             prores: Prores::new(self),
         }
@@ -174,12 +207,20 @@ impl FileEncoder<'_> {
             return encoder::hardware(&hardware, 0, &rendition, keys, RateControl::Average);
         }
 
+        let sps_id = match rate.head {
+            Some(Head::Hevc {
+                block_size,
+                preferred_transfer,
+            }) => return self.x265(block_size, preferred_transfer),
+            Some(Head::H264 { sps_id }) => Some(format!("sps-id={sps_id}")),
+            None => None,
+        };
         let x264 = encoder::x264(0, &rendition, keys, self.threads.clamp(1, CBR_THREADS_MAX));
         // Of two equal options, the later one applies.
         let options = [
             x264.get("option-string").map(ToString::to_string),
             Some(CBR_OPTIONS.to_owned()),
-            rate.sps_id.map(|id| format!("sps-id={id}")),
+            sps_id,
         ];
         let options: Vec<String> = options.into_iter().flatten().collect();
 
@@ -191,6 +232,25 @@ impl FileEncoder<'_> {
             x264,
             h264_output(if rate.is_10_bit { "high-10" } else { "high" })
         ]
+    }
+
+    fn x265(&self, block_size: u32, preferred_transfer: Option<u16>) -> Pipeline {
+        let (rate, threads) = (self.video.frame_rate, self.threads.clamp(1, THREADS_MAX));
+        let (num, den) = (rate.num(), rate.den());
+        let transfer = preferred_transfer.map_or(-1, i32::from);
+        let options = format!(
+            "{X265_OPTIONS}:pools={threads}:fps={num}/{den}:min-cu-size={block_size}:atc-sei={transfer}"
+        );
+
+        // With a keyframe interval of 1, x265 would choose an intra profile, which few decoders have.
+        let x265 = element(X265)
+            .set("speed-preset", "ultrafast")
+            .set("qp", X265_QUANTISER)
+            .set("key-int-max", self.gop_frames().max(2))
+            .set("log-level", "error")
+            .set("option-string", options);
+        let output = caps("video/x-h265").with("stream-format", "hvc1");
+        chain![x265, "h265parse", output.with("alignment", "au")]
     }
 
     fn rendition(&self, rate: SourceRate) -> Rendition {
@@ -217,6 +277,11 @@ impl Packer {
             return Err(internal("a frame has no data, no format or no timestamp"));
         };
 
+        if self.is_hevc {
+            let packet = hevc_packet(&sample_bytes(sample)?, at_ns, caps);
+            return packet.ok_or_else(|| internal("x265's output can't be renumbered"));
+        }
+
         let is_h264 = self.codec.family() == "h264";
         let is_keyframe = !is_h264 || is_sync_sample(sample, VideoCodec::H264);
         if !is_keyframe && !self.codec.is_review() {
@@ -237,6 +302,20 @@ impl Packer {
             caps,
         })
     }
+}
+
+/// A frame of x265, with ids for its parameter sets that the copied frames don't use.
+fn hevc_packet(frame: &[u8], at_ns: u64, mut caps: gst::Caps) -> Option<Packet> {
+    let record = Hvcc::parse(&codec_data(&caps)?)?.renumbered()?.to_bytes()?;
+    caps.make_mut()
+        .set("codec_data", gst::Buffer::from_slice(record));
+
+    Some(Packet {
+        data: hevc::renumbered(frame)?,
+        at_ns,
+        is_keyframe: FrameType::of("hevc", frame, Some(4), false) == FrameType::Closed,
+        caps,
+    })
 }
 
 /// A queue that takes only the frames of `lane`. Behind it, the other lanes' frames would fill it while

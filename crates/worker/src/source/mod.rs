@@ -70,6 +70,15 @@ pub(crate) struct Input<'a> {
     pub(crate) probe: &'a Probe,
     /// Applies only to image sequences and image files.
     pub(crate) precision: Precision,
+    /// Supplies a range of the video, instead of the file itself.
+    pub(crate) part: Option<Part<'a>>,
+}
+
+/// A MOV file with the coded frames of a source around a range, from its frame `first`.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Part<'a> {
+    pub(crate) path: &'a str,
+    pub(crate) first: u64,
 }
 
 /// What supplies the video of a pipeline.
@@ -88,6 +97,7 @@ impl<'a> Input<'a> {
             path,
             probe,
             precision: Precision::Display,
+            part: None,
         }
     }
 
@@ -146,6 +156,10 @@ impl<'a> Input<'a> {
 
     /// Locates the samples of `frames`, or of all frames; `None` if a demuxer has to read them.
     fn sample_feed(self, frames: Option<FrameRange>) -> Result<Option<SampleFeed>, Failure> {
+        if let Some((part, frames)) = self.part.zip(frames) {
+            return SampleFeed::of_part(self, part, frames).map(Some);
+        }
+
         let end = self.probe.source_frames();
         let all = FrameRange { start: 0, end };
         if let Some(range) = frames.or_else(|| self.avoids_demuxer().then_some(all))

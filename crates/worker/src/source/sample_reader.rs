@@ -28,7 +28,7 @@ use super::index::{invalid_index, video_track};
 use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
 use super::stored_frames::h264_header;
-use super::{Index, Input};
+use super::{Index, Input, Part};
 use crate::base::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
 pub(crate) use crate::base::pipeline::unreadable;
 use crate::base::pipeline::{Pipeline, Running, app_source, chain, codec_data, internal};
@@ -56,8 +56,8 @@ pub(crate) struct SampleFeed {
     /// The frames of `index` to decode, and whether they were asked for as the whole video.
     requested: Range<u64>,
     is_whole: bool,
-    /// Whether the first sample starts a closed GOP.
-    starts_closed: bool,
+    /// The type of the first sample, if the requested frames are known to decode from there.
+    start: Option<FrameType>,
     pub(super) path: RenderPath,
     /// The packet size and the PID, if the samples are in a transport stream.
     packets: Option<(u8, u32)>,
@@ -135,6 +135,25 @@ impl SampleFeed {
         Ok(Some(feed))
     }
 
+    /// Like [`Self::of`], for the `frames` of `input` in a `part` of it.
+    pub(super) fn of_part(
+        input: Input<'_>,
+        part: Part<'_>,
+        frames: FrameRange,
+    ) -> Result<Self, Failure> {
+        let index = Index::read(part.path).map_err(|error| unreadable(&error))?;
+        let index = index.ok_or_else(|| internal("a remuxed file has no index"))?;
+        let [start, end] = [frames.start, frames.end].map(|frame| frame - part.first);
+        let own = Some(FrameRange { start, end });
+
+        let feed = Self::of(Input::new(part.path, input.probe), &index, own)?;
+        let feed = feed.filter(|feed| feed.start.is_some() || part.first == 0);
+        let mut feed =
+            feed.ok_or_else(|| index_mismatch("its keyframes can't be decoded alone"))?;
+        feed.first_frame(part.first, None);
+        Ok(feed)
+    }
+
     /// Like [`Self::of`], but uses already parsed sample tables and a constant `rate`.
     pub(crate) fn located(
         path: &str,
@@ -160,7 +179,7 @@ impl SampleFeed {
             },
             requested: 0..0,
             is_whole: false,
-            starts_closed: false,
+            start: None,
             path: RenderPath::default(),
             packets: None,
             stream_start: None,
@@ -223,12 +242,10 @@ impl SampleFeed {
                 return Err(index_mismatch("its keyframes can't be decoded alone"));
             }
             let data = self.read_bytes(first)?;
-            let is_enough = match FrameType::of(codec, &data, length_bytes, true) {
+            let frame_type = FrameType::of(codec, &data, length_bytes, true);
+            let is_enough = match frame_type {
                 _ if is_lost(codec, &data) => false,
-                FrameType::Closed => {
-                    self.starts_closed = true;
-                    true
-                }
+                FrameType::Closed => true,
                 // After any keyframe but an IDR frame, an H.264 decoder finds a gap in the frame
                 // numbers and can output garbage until the next keyframe.
                 FrameType::Open => codec != "h264" || std::mem::replace(&mut has_open_gop, true),
@@ -237,6 +254,7 @@ impl SampleFeed {
                 FrameType::Reordered | FrameType::Predicted => false,
             };
             if is_enough {
+                self.start = Some(frame_type);
                 break;
             }
         }
@@ -311,7 +329,7 @@ impl SampleFeed {
             coded: coded_pad(running, self.path, true)?,
             numbering: Numbering::new(method, self.rate),
             expected,
-            has_lead_in: !self.starts_closed,
+            has_lead_in: self.start != Some(FrameType::Closed),
         })
     }
 

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Track;
 
-use crate::base::pipeline::{internal, on_buffer, sample_time};
+use crate::base::pipeline::{chain, internal, on_buffer, sample_time};
 use crate::decode::coded_samples;
-use crate::decode::elements::with_parser;
+use crate::decode::elements::{for_codec, with_parser};
 use crate::decode::fingerprint::Fingerprint;
 use crate::source::codec::VideoCodec;
 use crate::source::read_index;
@@ -151,6 +151,24 @@ pub(crate) fn decode(
     samples: Vec<(Vec<u8>, u64)>,
 ) -> Result<Vec<Fingerprint>, Failure> {
     fingerprints(|take| decode_each(avcc, samples, take))
+}
+
+/// Like [`decode`], for HEVC. Frame threads could lose a frame after an open GOP; see `decoders`.
+pub(crate) fn decode_hevc(
+    hvcc: &[u8],
+    samples: Vec<(Vec<u8>, u64)>,
+) -> Result<Vec<Fingerprint>, Failure> {
+    let caps = gst::Caps::builder("video/x-h265")
+        .field("stream-format", "hvc1")
+        .field("alignment", "au")
+        .field("codec_data", gst::Buffer::from_slice(hvcc.to_vec()))
+        .build();
+    let codec = VideoCodec::named("hevc").ok_or_else(|| internal("no decoder for HEVC"))?;
+    let decoder = chain![
+        codec.parser,
+        for_codec(codec, 2).set("thread-type", "slice")
+    ];
+    fingerprints(|take| coded_samples::decode_each(&decoder, &caps, samples, take))
 }
 
 /// Like [`decode`], for AV1 samples that start with a sequence header.

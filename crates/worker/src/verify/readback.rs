@@ -74,7 +74,7 @@ pub(crate) struct Feed {
 
 impl Readback {
     pub(crate) fn start(encoder: &FileEncoder<'_>) -> Result<Self, Failure> {
-        let (rate, family) = (encoder.video.frame_rate, encoder.codec.family());
+        let (rate, family) = (encoder.video.frame_rate, encoder.family());
         let codec = VideoCodec::named(family).filter(|_| family != "prores");
         let threads = (encoder.threads / 2).clamp(1, THREADS_MAX);
         let pipeline =

@@ -4,7 +4,7 @@
 
 use std::os::unix::fs::FileExt;
 
-use container::mp4::cut::Seam;
+use container::mp4::lead_in;
 use container::mp4::movie::Track;
 use container::mp4::samples::Sample;
 use protocol::failure::Failure;
@@ -29,16 +29,14 @@ pub(crate) struct SeamCheck {
 }
 
 impl SeamCheck {
-    /// `head` has the fingerprints of the encoded frames. Those after `seam` are decoded from `source`.
+    /// `head` has the fingerprints of the encoded frames. The copied `body` is decoded from `source`.
     pub(crate) fn new(
         head: Vec<Fingerprint>,
         video: &Track<'_>,
-        seam: &Seam,
+        body: &[Sample],
         source: &impl FileExt,
     ) -> Result<Self, Failure> {
-        let (first, last) = seam.samples;
-        let samples = video.samples.iter().take(last).skip(first);
-        let body = decode(video, samples.take(FRAMES_AFTER), source)?;
+        let body = decode(video, body.iter().copied().take(FRAMES_AFTER), source)?;
         Ok(Self { head, body })
     }
 
@@ -87,10 +85,17 @@ fn decode(
     samples: impl Iterator<Item = Sample>,
     file: &impl FileExt,
 ) -> Result<Vec<Fingerprint>, Failure> {
-    let avcc = video.box_of_entry(*b"avcC");
-    let avcc = avcc.ok_or_else(|| internal("the video track has no parameter sets"))?;
+    let record = video
+        .box_of_entry(*b"avcC")
+        .or_else(|| video.box_of_entry(*b"hvcC"));
+    let record = record.ok_or_else(|| internal("the video track has no parameter sets"))?;
     let coded = samples.map(|sample| read(&sample, file));
-    frame_check::decode(avcc, coded.collect::<Result<_, _>>()?)
+    let coded = coded.collect::<Result<_, _>>()?;
+
+    match lead_in::codec(video) {
+        "hevc" => frame_check::decode_hevc(record, coded),
+        _ => frame_check::decode(record, coded),
+    }
 }
 
 /// Reads the data of a sample, and returns it with a timestamp for sorting.

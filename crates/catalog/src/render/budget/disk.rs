@@ -65,8 +65,8 @@ pub(super) fn peak_bytes(output: Output<'_>, source: Source<'_>) -> u64 {
         }
         Output::H264 { has_audio } => {
             let kbps = encoded_kbps(&probe.video, source.size_bytes);
-            // A whole subclip first extracts its frames by their sample tables.
-            let extracted = range * u128::from(probe.has_sample_index());
+            // Without random access, a subclip first extracts and remuxes its frames.
+            let extracted = 2 * range * u128::from(!probe.video.random_access);
             let beside_video = u128::from(has_audio) * (extracted + subclip_audio);
             2 * over_duration(u64::from(kbps) * 125) + beside_video
         }

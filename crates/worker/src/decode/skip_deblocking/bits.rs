@@ -83,17 +83,3 @@ pub(super) fn golomb(value: u8) -> Vec<bool> {
     let shifts = (0..=2 * code.ilog2()).rev();
     shifts.map(|shift| code >> shift & 1 == 1).collect()
 }
-
-/// Packs `bits` and a `byte_alignment()` into bytes, with emulation prevention.
-pub(super) fn pack(bits: &[bool]) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for chunk in [bits, &[true]].concat().chunks(8) {
-        let byte = chunk.iter().fold(0, |byte, bit| byte << 1 | u8::from(*bit));
-        let byte = byte << (8 - chunk.len());
-        if byte <= 3 && bytes.ends_with(&[0, 0]) {
-            bytes.push(3);
-        }
-        bytes.push(byte);
-    }
-    bytes
-}

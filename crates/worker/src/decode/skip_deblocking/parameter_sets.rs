@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use container::bits::pack;
+
 use super::bits::{self, Reader};
 
 /// The ID under which the PPS without deblocking is sent. It is the highest one.
@@ -221,7 +223,7 @@ impl Pps {
             &control,
             &read[end..],
         ];
-        pps.without_deblocking = bits::pack(&parts.concat());
+        pps.without_deblocking = pack(&parts.concat());
         reader.align().map(|()| pps)
     }
 }

@@ -11,6 +11,8 @@
 
 use std::collections::BTreeMap;
 
+use container::bits::pack;
+
 use super::bits::{self, Reader};
 use super::parameter_sets::{Pps, SPARE_PPS_ID, Sps, index_bits, read_reference_set};
 
@@ -194,7 +196,7 @@ fn rewrite_header(
         &read[after_id..start],
         &read[end..],
     ];
-    let header = bits::pack(&parts.concat());
+    let header = pack(&parts.concat());
     reader.align().map(|()| header)
 }
 

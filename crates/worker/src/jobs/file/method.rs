@@ -38,6 +38,9 @@ pub fn predict(probe: &Probe, frames: FrameRange, output: &Output) -> Method {
         Output::Copy(mode) => mode,
     };
 
+    // HEVC with Dolby Vision, HDR10+ or a second layer is encoded, and only a warning shows those.
+    let is_smart = can_smart_render(probe, frames)
+        && (probe.video.codec == "h264" || probe.warnings.is_empty());
     let can_copy = can_copy(probe, frames);
     match mode {
         CopyMode::Gops => Method::Copy,
@@ -47,7 +50,7 @@ pub fn predict(probe: &Probe, frames: FrameRange, output: &Output) -> Method {
         // The catalogue doesn't count such a `smart` subclip as an original, so it must be encoded.
         CopyMode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
         CopyMode::Smart if can_copy && starts_closed_gop(probe, frames.start) => Method::Copy,
-        CopyMode::Smart | CopyMode::Original if can_smart_render(probe, frames) => Method::Smart,
+        CopyMode::Smart | CopyMode::Original if is_smart => Method::Smart,
         CopyMode::Original => Method::Encode(EditCodec::master_for(&probe.video)),
         CopyMode::Instant | CopyMode::Smart => Method::H264,
     }
@@ -92,8 +95,8 @@ pub(super) fn can_copy(probe: &Probe, frames: FrameRange) -> bool {
     can_pull(probe) && frames.end <= probe.frames_before_hold()
 }
 
-/// Whether the source allows smart rendering, and `frames` have a keyframe after the in point that
-/// can start a closed GOP.
+/// Whether the source allows smart rendering, and `frames` have a keyframe after the in point. In
+/// H.264, it must start a closed GOP.
 pub(super) fn can_smart_render(probe: &Probe, frames: FrameRange) -> bool {
     let keyframes = &probe.found.keyframes;
     let is_inside = |frame: &u32| (frames.start + 1..frames.end).contains(&u64::from(*frame));
@@ -103,7 +106,7 @@ pub(super) fn can_smart_render(probe: &Probe, frames: FrameRange) -> bool {
     has_keyframe
         && can_copy(probe, frames)
         && check_smart_render(&probe.video).is_ok()
-        && !has_only_open_gops(probe)
+        && !(probe.video.codec == "h264" && has_only_open_gops(probe))
         && !hides_frames(probe)
 }
 
@@ -231,10 +234,17 @@ mod tests {
     }
 
     #[test]
-    fn open_gops_are_not_smart_rendered() {
+    fn open_gops_are_smart_rendered_only_in_hevc() {
+        use Method::{Copy, H264, Smart};
         let mut probe = source("mp4", "h264", 10);
         probe.web.entries = vec![0];
-        check(&probe, (3, 31), [Method::H264, Method::Copy, HQ]);
+        check(&probe, (3, 31), [H264, Copy, HQ]);
+
+        "hevc".clone_into(&mut probe.video.codec);
+        (probe.video.bit_depth, probe.video.hdr) = (10, true);
+        check(&probe, (3, 31), [Smart, Copy, Smart]);
+        probe.warnings.push("Dolby Vision".to_owned());
+        check(&probe, (3, 31), [H264, Copy, HQ]);
     }
 
     #[test]

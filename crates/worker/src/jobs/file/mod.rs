@@ -30,6 +30,7 @@ use protocol::preset::{EditCodec, Preset};
 use protocol::worker::{FileTask, Step};
 
 use self::copy::Goal;
+use self::copy::remux::{self, Remuxed};
 pub use self::plan::check;
 pub(crate) use self::plan::shared_decoder;
 use self::steps::Steps;
@@ -37,7 +38,7 @@ use crate::base::pipeline::internal;
 use crate::decode::elements::Error;
 use crate::decode::shared_frames::FrameReceiver;
 use crate::jobs::fallback::{self, Progress};
-use crate::source::Input;
+use crate::source::{Input, Part};
 use crate::write::file::cannot_cut;
 use crate::write::output::Output;
 use crate::write::pieces;
@@ -52,6 +53,8 @@ pub(crate) struct Job<'a> {
     pub(crate) gpu: Option<&'a Gpu>,
     pub(crate) input: &'a str,
     pub(crate) output: &'a Output,
+    /// The remuxed frames of the task, which give random access to a source without it.
+    pub(crate) part: Option<Part<'a>>,
 }
 
 /// Whether `task` is expected to copy all frames. It then loads GStreamer only if it needs it after all.
@@ -169,9 +172,37 @@ impl<'a> Job<'a> {
                         _ => Kind::H264,
                     };
                 }
-                encoded::run(self.with(&task), can_copy, decoded.take(), steps)
+                let can_remux = probe.render_path() == RenderPath::Copy;
+                let remuxed = can_remux.then(|| self.with(&task).remux_to_decode(steps));
+                let remuxed = remuxed.transpose()?.flatten();
+                task.probe.video.random_access |= remuxed.is_some();
+
+                let mut job = self.with(&task);
+                job.part = remuxed.as_ref().map(Remuxed::part);
+                encoded::run(job, can_copy, decoded.take(), steps)
             },
         )
+    }
+
+    /// Remuxes the frames of a source without random access, if that saves decoding it from its start.
+    /// The encoder removes the file with its own temporary files.
+    fn remux_to_decode(self, steps: &mut Steps<'_>) -> Result<Option<Remuxed>, Failure> {
+        /// Remuxing this many frames costs about as much as decoding one.
+        const REMUXED_PER_DECODED: u64 = 16;
+
+        let (probe, frames) = (&self.task.probe, self.task.spec.frames);
+        let is_faster = !probe.video.random_access
+            && self.task.step == Step::Whole
+            && frames.start > frames.len() / REMUXED_PER_DECODED;
+        if !is_faster || !method::can_remux(probe) || frames.end > probe.frames_before_hold() {
+            return Ok(None);
+        }
+
+        let scratch = self.output.subfolder(SCRATCH)?;
+        steps.plan(2 * frames.len());
+        steps.run(frames.len(), |progress| {
+            remux::video(self.source(), frames, &scratch, progress)
+        })
     }
 
     /// Copies as many frames as `mode` allows; `None` if all have to be encoded.
@@ -240,11 +271,16 @@ impl<'a> Job<'a> {
             gpu: self.gpu,
             input: self.input,
             output: self.output,
+            part: self.part,
         }
     }
 
     fn source(self) -> Input<'a> {
-        Input::new(self.input, &self.task.probe)
+        let probe = &self.task.probe;
+        Input {
+            part: self.part,
+            ..Input::new(self.input, probe)
+        }
     }
 
     /// Calls `work` with a folder for temporary files, and removes that unless `work` fails.

@@ -100,7 +100,7 @@ impl<'a> Plan<'a> {
             source_rate: preset.is_none().then(|| SourceRate {
                 kbps: encoded_kbps(video, task.size_bytes),
                 is_10_bit: is_hdr,
-                sps_id: None,
+                head: None,
             }),
             video,
             size,

@@ -82,6 +82,7 @@ fn render_both(
             gpu: None,
             input,
             output: folder,
+            part: None,
         };
         // It doesn't fall back, because the ladder would have to wait for a slower path.
         let encoding = scope.spawn(move || job.run_with(false, frames, &mut |_, _| ()));

@@ -66,7 +66,7 @@ pub(super) fn encode(
     // blocked on its queue.
     let readback = Readback::start(encoder)?;
     let writer = Arc::new(Mutex::new(VideoWriter::new(encoder.codec, folder)?));
-    let is_h264 = encoder.codec.family() == "h264";
+    let is_h264 = encoder.family() == "h264";
     for lane in 0..encoder.lanes() {
         let (writer, feed, mut packer) = (Arc::clone(&writer), readback.feed(), encoder.packer());
         decoding.running.on_sample(lane.into(), move |sample| {

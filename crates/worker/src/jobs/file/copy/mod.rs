@@ -6,7 +6,7 @@
 
 mod check;
 mod located;
-mod remux;
+pub(super) mod remux;
 mod select;
 mod smart;
 
@@ -16,6 +16,7 @@ use container::mp4::lead_in;
 use container::mp4::movie::Movie;
 use container::mp4::random_access::FrameIndex;
 use protocol::failure::Failure;
+use protocol::media::FrameRange;
 use protocol::media::fallback::is_avoidable;
 use protocol::media::manifest::Manifest;
 
@@ -121,13 +122,13 @@ fn by_tables<'a>(
     movie: &'a Movie<'a>,
     bounds: Bounds,
 ) -> Result<Tracks<'a>, Failure> {
-    let (probe, frames, source) = (&job.task.probe, job.task.spec.frames, open(job)?);
+    let (probe, frames, source) = (&job.task.probe, job.task.spec.frames, open(job.input)?);
     let (cut, frames) = select::cut(probe, movie, probe.source_frames(), frames, bounds, &source)?;
     Ok(Tracks::new(cut, vec![source], Reader::SampleTables, frames))
 }
 
-fn open(job: Job<'_>) -> Result<Original, Failure> {
-    Original::open(job.input).map_err(|error| unreadable(&error))
+fn open(path: &str) -> Result<Original, Failure> {
+    Original::open(path).map_err(|error| unreadable(&error))
 }
 
 #[derive(Clone, Copy)]
@@ -154,18 +155,18 @@ impl Copier<'_> {
 
         // References to interleaved audio would make a download step back through the original.
         if self.bounds() == Bounds::WholeGops {
-            tracks.files.push(open(self.job)?);
+            tracks.files.push(open(self.job.input)?);
             for (position, track) in tracks.cut.tracks.iter_mut().enumerate() {
                 if position != tracks.cut.main_video {
                     track.set_file(STORED_FILE);
                 }
             }
         }
-        self.write(tracks, movie, None, steps)
+        self.write(tracks, movie, steps)
     }
 
     fn by_own_parser(self, steps: &mut Steps<'_>) -> Result<Option<Manifest>, Failure> {
-        let (task, source, bounds) = (self.job.task, open(self.job)?, self.bounds());
+        let (task, source, bounds) = (self.job.task, open(self.job.input)?, self.bounds());
         let frames = task.spec.frames;
         steps.plan(2 * frames.len());
         let located = steps.run(frames.len(), |progress| {
@@ -208,7 +209,7 @@ impl Copier<'_> {
                 excerpt.frames,
             )
         };
-        self.write(tracks, &movie, None, steps)
+        self.write(tracks, &movie, steps)
     }
 
     fn by_demuxer(self, steps: &mut Steps<'_>) -> Result<Option<Manifest>, Failure> {
@@ -229,39 +230,36 @@ impl Copier<'_> {
             return unless_smart(Error::NoStart);
         };
 
-        let (movie, file) = (parse_movie(&remuxed.moov)?, Original::from(remuxed.file));
-        let (count, own) = (remuxed.count, remuxed.frames);
-        let (cut, mut frames) = select::cut(probe, &movie, count, own, self.bounds(), &file)?;
+        let part = remuxed.part();
+        let (movie, file) = (parse_movie(&remuxed.moov)?, open(part.path)?);
+        let [start, end] = [requested.start, requested.end].map(|frame| frame - part.first);
+        let (count, own) = (remuxed.count, FrameRange { start, end });
+        let (cut, shown) = select::cut(probe, &movie, count, own, self.bounds(), &file)?;
 
-        // The file's frame 0 can be a leading frame, which comes before that of the source.
-        let first = requested.start.cast_signed() - own.start.cast_signed();
-        let start = frames.start.checked_add_signed(first);
-        frames.start = start.ok_or_else(|| cannot_cut(Error::NoStart))?;
-        frames.end = frames.end.saturating_add_signed(first);
-
-        let tracks = Tracks::new(cut, vec![file], Reader::Pipeline, frames);
-        let path = remuxed.path.as_str();
-        let part = smart::Part { path, first, count };
-        self.write(tracks, &movie, Some(part), steps)
+        let [start, end] = [shown.start, shown.end].map(|frame| frame + part.first);
+        let tracks = Tracks::new(cut, vec![file], Reader::Pipeline, FrameRange { start, end });
+        let mut copier = self;
+        copier.job.part = Some(part);
+        copier.write(tracks, &movie, steps)
     }
 
-    /// Writes `tracks`, which are cut out of `movie`: the source, or a `part` of it.
+    /// Writes `tracks`, which are cut out of `movie`: the source, or the part of the job.
     fn write<'m>(
         self,
         mut tracks: Tracks<'m>,
         movie: &'m Movie<'m>,
-        part: Option<smart::Part<'_>>,
         steps: &mut Steps<'_>,
     ) -> Result<Option<Manifest>, Failure> {
         let mut task = self.job.task.clone();
         task.spec.frames = tracks.frames;
+        task.probe.video.random_access |= self.job.part.is_some();
         let job = self.job.with(&task);
 
         let writing = tracks.frames.len();
         steps.plan(audio::work(&task) + writing);
         match self.goal {
             Goal::Smart => {
-                if !smart::start_at_in_point(job, &mut tracks, movie, part, self.scratch, steps)? {
+                if !smart::start_at_in_point(job, &mut tracks, movie, self.scratch, steps)? {
                     return Ok(None);
                 }
             }

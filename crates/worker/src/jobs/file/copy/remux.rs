@@ -4,7 +4,6 @@
 //! well before the in point are discarded while reading, so that the temporary files do not grow
 //! with the length of the video.
 
-use std::fs::File;
 use std::sync::Arc;
 
 use container::image_metadata::{CodecSetup, StaticHdr};
@@ -27,7 +26,7 @@ use crate::jobs::fallback::Progress;
 use crate::source::demuxed_video::keeps_leading_frames;
 use crate::source::sample_reader::unreadable;
 use crate::source::window::Seekable;
-use crate::source::{Input, read_index};
+use crate::source::{Input, Part, read_index};
 use crate::write::file::{self, VIRTUAL_FILE, cannot_cut, parse_movie};
 use crate::write::output::{Output, Stream};
 
@@ -39,18 +38,26 @@ const REORDER_FRAMES: u64 = 64;
 const GROUP_MIN_BYTES: u64 = 4 << 20;
 
 /// The frames around a subclip, as a MOV file.
-pub(super) struct Remuxed {
-    pub(super) file: File,
-    pub(super) path: String,
+pub(crate) struct Remuxed {
+    path: String,
+    /// The source frame with which it starts.
+    first: u64,
     pub(super) moov: Vec<u8>,
-    /// The number of frames in the file.
+    /// The number of frames that it shows.
     pub(super) count: u64,
-    /// The subclip's frames, counted from the start of the file.
-    pub(super) frames: FrameRange,
+}
+
+impl Remuxed {
+    pub(crate) fn part(&self) -> Part<'_> {
+        Part {
+            path: &self.path,
+            first: self.first,
+        }
+    }
 }
 
 /// Remuxes what `frames` of an H.264 or HEVC stream need; `None` if they can't be copied.
-pub(super) fn video(
+pub(crate) fn video(
     input: Input<'_>,
     mut frames: FrameRange,
     scratch: &Output,
@@ -88,8 +95,8 @@ pub(super) fn video(
     // If the stream has ended, it must have as many frames as the probe has counted, or their numbers
     // don't match.
     let mut remuxer = remuxer.lock();
-    remuxer.can_copy &= remuxer.is_done || remuxer.arrived == probe.video.frames + leading;
-    remuxer.finish(probe)
+    remuxer.can_copy &= remuxer.is_done || remuxer.arrived == probe.source_frames() + leading;
+    remuxer.finish(probe, leading)
 }
 
 /// Outputs the coded frames as MOV samples, one in each buffer.
@@ -216,8 +223,8 @@ impl Remuxer {
         Ok(())
     }
 
-    /// Writes all kept frames to one file with an index.
-    fn finish(&mut self, probe: &Probe) -> Result<Option<Remuxed>, Failure> {
+    /// Writes all kept frames to one file with an index, which hides the stream's `leading` frames.
+    fn finish(&mut self, probe: &Probe, leading: u64) -> Result<Option<Remuxed>, Failure> {
         let (mut files, mut parts, mut samples, mut base) = (Vec::new(), Vec::new(), Vec::new(), 0);
         for group in self.groups.drain(..) {
             let size_bytes = group.size_bytes();
@@ -261,7 +268,9 @@ impl Remuxer {
 
         let ticks = video.frame_rate.den();
         let index = FrameIndex::of_all(samples).with_frame_duration(ticks);
-        let all = TrackCut::of_frames(track, index.samples(), 0, count * u64::from(ticks));
+        let hidden = leading.saturating_sub(discarded);
+        let [start, shown] = [hidden, count - hidden].map(|frames| frames * u64::from(ticks));
+        let all = TrackCut::of_frames(track, index.samples(), start.cast_signed(), shown);
         let mut all = all.map_err(cannot_cut)?;
         all.set_file(VIRTUAL_FILE);
         let mut layout =
@@ -274,13 +283,11 @@ impl Remuxer {
         let path = self.scratch.path(&object);
         let moov = read_index(&path).map_err(|error| unreadable(&error))?;
 
-        let (start, end) = (start - discarded, end - discarded);
         Ok(Some(Remuxed {
-            file: self.scratch.open(&object)?,
             path,
+            first: discarded.saturating_sub(leading),
             moov: moov.unwrap_or_default(),
-            count,
-            frames: FrameRange { start, end },
+            count: count - hidden,
         }))
     }
 }

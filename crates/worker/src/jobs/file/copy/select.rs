@@ -56,16 +56,23 @@ fn within<'a>(
 ) -> Result<(Cut<'a>, FrameRange), Failure> {
     let track = video_of(movie)?;
     let index = FrameIndex::of(track, movie.timescale).map_err(damaged)?;
-    let excerpt = excerpt(&index, codec, frames, bounds, &mut |sample| {
-        let mut head = vec![0; sample.size.min(HEAD_MAX_BYTES) as usize];
-        file.read_exact_at(&mut head, sample.offset)?;
-        Ok(lead_in::frame_type(track, &head))
-    })?;
+    let excerpt = excerpt(&index, codec, frames, bounds, &mut frame_types(track, file))?;
 
     let mut cut = Cut::of(movie, count, excerpt.frames).map_err(cannot_cut)?;
     let video = TrackCut::of_frames(track, &excerpt.samples, excerpt.start, cut.duration);
     cut.tracks[cut.main_video] = video.map_err(cannot_cut)?;
     Ok((cut, excerpt.frames))
+}
+
+/// Classifies the samples of `track` by their headers in `file`.
+pub(super) fn frame_types(
+    track: &Track<'_>,
+    file: &Original,
+) -> impl FnMut(&Sample) -> io::Result<FrameType> {
+    |sample| {
+        let head = file.bytes_at(sample.offset, sample.size.min(HEAD_MAX_BYTES))?;
+        Ok(lead_in::frame_type(track, &head))
+    }
 }
 
 /// The whole GOPs of a variable-rate video that are visible during `frames` at the constant rate.

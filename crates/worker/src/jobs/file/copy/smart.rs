@@ -1,61 +1,52 @@
 //! Smart rendering: encodes a subclip up to a keyframe, and copies the rest.
 //!
 //! Both parts are in one track with one sample entry. Their parameter sets have different ids, so
-//! that a decoder uses the right ones for each frame.
+//! that a decoder uses the right ones for each frame. The leading frames of the keyframe belong to the
+//! encoded part, the head, because they can refer to frames that aren't in the file.
 
-use container::mp4::avcc::Avcc;
-use container::mp4::cut::{Cut, Seam, TrackCut};
+use container::first_gop::FrameType;
+use container::image_metadata::{ImageMetadata, Orientation};
+use container::mp4::cut::{Cut, TrackCut};
+use container::mp4::excerpt::Bounds;
+use container::mp4::lead_in;
 use container::mp4::movie::{Movie, Track};
+use container::mp4::random_access::FrameIndex;
+use container::mp4::samples::Sample;
+use container::mp4::splice::avcc::Avcc;
+use container::mp4::splice::hevc::{self, Hvcc};
+use gst_video::VideoFormat;
 use protocol::failure::Failure;
 use protocol::file::Output as FileKind;
 use protocol::media::FrameRange;
-use protocol::media::probe::{Found, Probe};
+use protocol::media::probe::VideoTrack;
 use protocol::subclip::{Method, check_smart_render};
+use protocol::worker::FileTask;
 
-use super::select::video_of;
+use super::select::{self, damaged, video_of};
+use crate::base::installed;
 use crate::base::parser_log::{self, OrFallBack as _};
-use crate::decode::attempt;
+use crate::decode::colour;
+use crate::encode::file::{Head, X265};
 use crate::jobs::file::assemble::Tracks;
 use crate::jobs::file::plan::Plan;
 use crate::jobs::file::steps::Steps;
 use crate::jobs::file::{Job, audio, video};
 use crate::source::original::Original;
-use crate::source::sample_reader::{has_idr, unreadable};
+use crate::source::sample_reader::unreadable;
+use crate::stage::Settings;
 use crate::verify::seam::{FRAME_MAX_BYTES, SeamCheck};
-use crate::write::file::cannot_cut;
+use crate::write::file::{VIRTUAL_FILE, cannot_cut};
 use crate::write::output::Output;
 
 /// The fallback if smart rendering fails.
 const ENCODE_ALL: &str = "Encoding the whole subclip";
 
-/// A remuxed MOV file with `count` frames of the source, from frame `first`.
-#[derive(Clone, Copy)]
-pub(super) struct Part<'a> {
-    pub(super) path: &'a str,
-    pub(super) first: i64,
-    pub(super) count: u64,
-}
-
-impl Part<'_> {
-    /// Makes the source's `probe` describe this file. The duration stays, because it gives the bit rate.
-    fn describe(self, probe: &mut Probe) {
-        "mov".clone_into(&mut probe.container);
-        (probe.video.frames, probe.video.random_access) = (self.count, true);
-        probe.found = Found {
-            profile: probe.found.profile.take(),
-            gamma: probe.found.gamma,
-            ..Found::default()
-        };
-    }
-}
-
 /// Replaces the frames of `tracks` before the first keyframe with encoded ones, so that none is hidden.
-/// They are cut out of `movie`, which is the source or a `part` of it. Returns whether it can.
+/// They are cut out of `movie`, which is the source or the part of `job`. Returns whether it can.
 pub(super) fn start_at_in_point<'a>(
     job: Job<'_>,
     tracks: &mut Tracks<'a>,
     movie: &'a Movie<'a>,
-    part: Option<Part<'_>>,
     scratch: &Output,
     steps: &mut Steps<'_>,
 ) -> Result<bool, Failure> {
@@ -63,117 +54,207 @@ pub(super) fn start_at_in_point<'a>(
     if starts_with_idr(&tracks.cut, source)? {
         return Ok(true);
     }
+    if check_smart_render(&job.task.probe.video).is_err() {
+        return Ok(false);
+    }
 
-    let first = part.map_or(0, |part| part.first);
-    let [start, end] =
-        [tracks.frames.start, tracks.frames.end].map(|it| it.saturating_add_signed(-first));
-    let can_match = check_smart_render(&job.task.probe.video).is_ok() && &track.codec == b"avc1";
-    let found = can_match.then(|| find_seam(movie, FrameRange { start, end }));
-    let Some((seam, avcc, sps_id)) = found.flatten() else {
+    let first = job.part.map_or(0, |part| part.first);
+    let [start, end] = [tracks.frames.start, tracks.frames.end].map(|frame| frame - first);
+    let Some(seam) = Seam::find(movie, FrameRange { start, end }, source)? else {
         return Ok(false);
     };
-    let body = TrackCut::behind(track, &seam).map_err(cannot_cut)?;
-    if !is_idr(&body, source)? {
+    let mut keyframe = read(source, seam.body[0].offset, seam.body[0].size)?;
+    crate::init_gstreamer()?;
+    let Some((sets, head)) = ParameterSets::of(track, &keyframe) else {
         return Ok(false);
-    }
+    };
 
-    let (mut head, mut input) = (job.task.clone(), job.input);
-    // Such a source would be decoded from its start.
-    let part = part.filter(|_| !head.probe.video.random_access);
-    if let Some(part) = part {
-        part.describe(&mut head.probe);
-        (input, head.spec.frames.start) = (part.path, start);
-    }
-    head.spec.output = FileKind::H264;
-    head.spec.frames.end = head.spec.frames.start + seam.head.len();
-    let mut plan = Plan::new(&head, None)?;
-    if let Some(rate) = &mut plan.encoder.source_rate {
-        rate.sps_id = Some(sps_id);
-    }
+    let mut task = job.task.clone();
+    task.spec.output = FileKind::H264;
+    task.spec.frames.end = task.spec.frames.start + seam.head_times.len() as u64;
+    let plan = plan(&task, head)?;
 
     // Copying a frame takes far less time than encoding one.
-    let encoding = 16 * video::work(&head);
+    let encoding = 16 * video::work(&task);
     steps.plan(encoding + audio::work(job.task) + tracks.frames.len());
     let encoded = steps.run(encoding, |progress| {
-        let job = Job {
-            input,
-            ..job.with(&head)
-        };
-        video::encode(job, &plan, None, scratch, progress)
+        video::encode(job.with(&task), &plan, None, scratch, progress)
     })?;
-    attempt::shift_damage(part.map_or(0, |part| part.first));
-
-    let sets = Avcc::parse(&encoded.index.record).and_then(|own| avcc.joined(&own));
-    let Some(sets) = sets.or_fall_back(ENCODE_ALL) else {
+    let Some(sets) = sets.joined(&mut keyframe, &encoded.index.record) else {
         return Ok(false);
     };
 
-    let samples = encoded.index.samples(seam.starts.iter().copied());
-    let (from, to) = (seam.starts[0], seam.starts[seam.starts.len() - 1]);
-    let mut head =
-        TrackCut::of_frames(track, &samples, from, to.abs_diff(from)).map_err(cannot_cut)?;
-    head.set_file(tracks.files.len());
+    // The virtual file has the encoded frames, the keyframe, and then the source.
+    let keyframe = scratch.write("keyframe", "bin", &keyframe)?;
+    let source_start = encoded.samples.size_bytes + keyframe.size_bytes;
+    let mut samples = encoded.index.samples(seam.head_times.iter().copied());
+    samples.extend(seam.body.iter().map(|sample| Sample {
+        offset: source_start + sample.offset,
+        ..*sample
+    }));
+    samples[seam.head_times.len()].offset = encoded.samples.size_bytes;
 
-    tracks.seam = Some(SeamCheck::new(encoded.inputs, track, &seam, source)?);
+    let video = TrackCut::of_frames(track, &samples, seam.head_times[0], tracks.cut.duration);
+    let mut video = video.map_err(cannot_cut)?;
+    video.set_file(VIRTUAL_FILE);
+    video.parameter_sets = Some(sets);
+    tracks.cut.tracks[tracks.cut.main_video] = video;
+
+    tracks.seam = Some(SeamCheck::new(encoded.inputs, track, &seam.body, source)?);
     tracks.method = Method::Smart;
-    tracks.files.push(scratch.open(&encoded.samples)?.into());
-    tracks.cut.tracks[tracks.cut.main_video] = TrackCut {
-        shown: tracks.cut.duration,
-        parameter_sets: Some(sets),
-        ..join(head, body)
-    };
+    for object in [encoded.samples, keyframe] {
+        tracks
+            .parts
+            .push((tracks.files.len(), 0..object.size_bytes));
+        tracks.files.push(scratch.open(&object)?.into());
+    }
+    tracks.parts.push((0, 0..tracks.files[0].size_bytes()));
     Ok(true)
 }
 
-/// Whether the first frame that `cut` shows is an IDR frame. Frames that follow other H.264 keyframes
-/// can still refer to earlier frames.
+/// Whether the first frame that `cut` shows is a keyframe, and in H.264 an IDR frame.
 pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &Original) -> Result<bool, Failure> {
-    Ok(cut.begins_with_key && is_idr(&cut.tracks[cut.main_video], source)?)
+    let video = &cut.tracks[cut.main_video];
+    let is_checked = cut.begins_with_key && video.track.box_of_entry(*b"avcC").is_some();
+    let Some(first) = video.spans().next().filter(|_| is_checked) else {
+        return Ok(cut.begins_with_key);
+    };
+    let data = read(source, first.offset, first.size)?;
+    Ok(can_start(video.track, &data))
 }
 
-/// Whether the first sample of `video` is an IDR frame. Always true for codecs other than H.264.
-fn is_idr(video: &TrackCut<'_>, source: &Original) -> Result<bool, Failure> {
-    let Some((record, first)) = avcc_of(video.track).zip(video.spans().next()) else {
-        return Ok(true);
-    };
-    if first.size > FRAME_MAX_BYTES {
-        return Ok(false);
+/// After an H.264 keyframe that isn't an IDR frame, even later frames can refer to earlier ones.
+fn can_start(track: &Track<'_>, keyframe: &[u8]) -> bool {
+    match lead_in::frame_type(track, keyframe) {
+        FrameType::Closed => true,
+        FrameType::Open => lead_in::codec(track) != "h264",
+        _ => false,
+    }
+}
+
+fn read(source: &Original, offset: u64, size: u32) -> Result<Vec<u8>, Failure> {
+    if size > FRAME_MAX_BYTES {
+        return Err(damaged(format!("a keyframe has {size} bytes")));
+    }
+    let data = source.bytes_at(offset, size);
+    data.map_err(|error| unreadable(&error))
+}
+
+/// The point at which encoding ends and copying starts.
+struct Seam {
+    /// The ascending times of the frames before it, in ticks of the track.
+    head_times: Vec<i64>,
+    /// The samples to copy in decoding order, starting with the keyframe.
+    body: Vec<Sample>,
+}
+
+impl Seam {
+    /// Finds the first keyframe after the start of `frames` from which they can be copied.
+    fn find(
+        movie: &Movie<'_>,
+        frames: FrameRange,
+        source: &Original,
+    ) -> Result<Option<Self>, Failure> {
+        let track = video_of(movie)?;
+        let index = FrameIndex::of(track, movie.timescale).map_err(damaged)?;
+        let is_inside = |frame: u64| (frames.start + 1..frames.end).contains(&frame);
+
+        for (start, sample) in index.frames().filter(|it| it.1.sync && is_inside(it.0)) {
+            if !can_start(track, &read(source, sample.offset, sample.size)?) {
+                continue;
+            }
+
+            let head = index
+                .frames()
+                .filter(|it| (frames.start..start).contains(&it.0));
+            let mut head_times: Vec<i64> = head.map(|(_, sample)| sample.time).collect();
+            head_times.sort_unstable();
+
+            let (copied, codec) = (FrameRange { start, ..frames }, lead_in::codec(track));
+            let frame_type = &mut select::frame_types(track, source);
+            let body = select::excerpt(&index, codec, copied, Bounds::CleanStart, frame_type)?;
+            let body = body.samples;
+            return Ok(Some(Self { head_times, body }));
+        }
+        Ok(None)
+    }
+}
+
+/// The parameter sets of the copied frames.
+enum ParameterSets {
+    H264(Avcc),
+    Hevc(Hvcc),
+}
+
+impl ParameterSets {
+    /// Also returns how the head must be encoded to precede `keyframe`; `None` if it can't be.
+    fn of(track: &Track<'_>, keyframe: &[u8]) -> Option<(Self, Head)> {
+        if &track.codec == b"avc1" {
+            let avcc = Avcc::parse(track.box_of_entry(*b"avcC")?).or_fall_back(ENCODE_ALL)?;
+            let sps_id = avcc.unused_id().or_fall_back(ENCODE_ALL)?;
+            return Some((Self::H264(avcc), Head::H264 { sps_id }));
+        }
+
+        let is_hevc = matches!(&track.codec, b"hvc1" | b"hev1");
+        let record = track.box_of_entry(*b"hvcC").filter(|_| is_hevc)?;
+        let stream =
+            ImageMetadata::of_bitstream("hevc", Some(record), keyframe, &mut parser_log::skipped);
+
+        let hvcc = Hvcc::parse(record).filter(|hvcc| hvcc.has_free_id(keyframe));
+        let block_size = hvcc.as_ref().and_then(|hvcc| hvcc.block_size(keyframe));
+        let reason = match hvcc.zip(block_size) {
+            _ if !installed::has(X265) => "the GStreamer element x265enc is not installed",
+            _ if !stream.features.is_empty() || stream.orientation != Orientation::default() => {
+                "encoded frames would lack the stream's dynamic metadata or its second layer"
+            }
+            None => "the stream's parameter sets can't be combined with others",
+            Some((hvcc, block_size)) => {
+                let head = Head::Hevc {
+                    block_size,
+                    preferred_transfer: stream.preferred_transfer,
+                };
+                return Some((Self::Hevc(hvcc), head));
+            }
+        };
+        parser_log::fell_back(ENCODE_ALL, &reason);
+        None
     }
 
-    // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1.
-    let length_bytes = record.get(4).map_or(4, |byte| usize::from(byte & 3) + 1);
-    let mut bytes = vec![0; first.size as usize];
-    let read = source.read_exact_at(&mut bytes, first.offset);
-    read.map_err(|error| unreadable(&error))?;
-    Ok(has_idr(&bytes, length_bytes))
-}
-
-fn avcc_of<'a>(track: &Track<'a>) -> Option<&'a [u8]> {
-    track.box_of_entry(*b"avcC")
-}
-
-/// Where copying can start, the source's parameter sets, and an id that they don't use.
-fn find_seam(movie: &Movie<'_>, frames: FrameRange) -> Option<(Seam, Avcc, u32)> {
-    let avcc = Avcc::parse(avcc_of(movie.video()?)?).or_fall_back(ENCODE_ALL)?;
-    let sps_id = avcc.unused_id().or_fall_back(ENCODE_ALL)?;
-    let seam =
-        Cut::seam(movie, frames).inspect_err(|error| parser_log::fell_back(ENCODE_ALL, error));
-    Some((seam.ok()??, avcc, sps_id))
-}
-
-/// Combines both parts into one track. The decoding times of `head` are its sorted presentation times,
-/// so the parts can't overlap.
-fn join<'a>(mut head: TrackCut<'a>, mut body: TrackCut<'a>) -> TrackCut<'a> {
-    let delay = body.spans().next().map_or(0, |span| span.composition);
-    for chunk in &mut body.chunks {
-        chunk.start += head.shown;
-        for span in &mut chunk.spans {
-            span.composition = span.composition.saturating_sub(delay);
+    /// The record for both parts, given that of the `head`. Also adapts `keyframe` to follow the head.
+    fn joined(self, keyframe: &mut [u8], head: &[u8]) -> Option<Vec<u8>> {
+        match self {
+            Self::H264(avcc) => {
+                let joined = Avcc::parse(head).and_then(|head| avcc.joined(&head));
+                joined.or_fall_back(ENCODE_ALL)
+            }
+            Self::Hevc(hvcc) => {
+                hevc::break_link(keyframe);
+                hvcc.joined(keyframe, &Hvcc::parse(head)?)?.to_bytes()
+            }
         }
     }
+}
 
-    head.chunks.append(&mut body.chunks);
-    let lowest = head.spans().map(|span| span.composition).min();
-    head.set_shift(lowest.unwrap_or(0).saturating_neg());
-    head
+fn plan(task: &FileTask, head: Head) -> Result<Plan<'_>, Failure> {
+    let (video, mut plan) = (&task.probe.video, Plan::new(task, None)?);
+    if let Some(rate) = &mut plan.encoder.source_rate {
+        rate.head = Some(head);
+    }
+
+    // x265 gets the decoded frames unchanged, with their range and before any crop or rotation.
+    if let Head::Hevc { .. } = head {
+        plan.encoder.size = video.coded;
+        plan.stage.settings = Settings::scale(colour::complete(video), video.coded, format(video));
+    }
+    Ok(plan)
+}
+
+/// The pixel format of an HEVC stream that can be smart rendered.
+fn format(video: &VideoTrack) -> VideoFormat {
+    match (video.bit_depth, video.chroma.as_str()) {
+        (8, "4:2:0") => VideoFormat::I420,
+        (8, _) => VideoFormat::Y42b,
+        (_, "4:2:0") => VideoFormat::I42010le,
+        _ => VideoFormat::I42210le,
+    }
 }

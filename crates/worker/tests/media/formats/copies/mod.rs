@@ -3,6 +3,7 @@
 mod export;
 mod gops;
 mod metadata;
+mod smart;
 mod table;
 
 use std::fs;

@@ -8,6 +8,7 @@ const FIELDS: &str = "-vf setfield=tff -flags +ildct+ilme -top 1";
 const PRORES: &str = "-c:v prores -profile:v 3 -pix_fmt yuv422p10le";
 const X264: &str = "-c:v libx264 -preset veryfast -x264-params keyint=12:scenecut=0:b-adapt=0";
 const X265: &str = "-c:v libx265 -preset ultrafast -x265-params log-level=error:frame-threads=1:keyint=12:min-keyint=12:scenecut=0";
+const HDR10: &str = "aud=1:chromaloc=2:colorprim=9:transfer=16:colormatrix=9:max-cll=900,200:\"'master-display=G(13250,34500)B(7500,3000)R(34000,16000)WP(15635,16450)L(10000000,50)'\" -color_primaries bt2020 -color_trc smpte2084 -colorspace bt2020nc";
 const MPEG2: &str = "-c:v mpeg2video -g 12 -bf 2 -sc_threshold 1000000000 -q:v 4";
 const DNXHR: &str = "-c:v dnxhd -profile:v dnxhr_hqx -pix_fmt yuv422p10le";
 const DNXHD: &str = "-c:v dnxhd -b:v 120M -pix_fmt yuv422p";
@@ -62,6 +63,7 @@ pub(super) fn sources() -> Vec<TestVideo> {
         ("hevc.mp4", SMALL, format!("{X265} -tag:v hvc1 -pix_fmt yuv420p10le {HLG}"), "hvc1"),
         ("hevc.ts", SMALL, format!("{X265} -pix_fmt yuv420p10le {HLG} -map 1:a -c:a aac"), "hvc1"),
         ("hevc-leading.mp4", SMALL, format!("{X265}:open-gop=0:radl=2 -tag:v hvc1"), "hvc1"),
+        ("hevc-422.mov", SMALL, format!("{X265}:{HDR10} -tag:v hev1 -pix_fmt yuv422p10le -color_range pc -vf setsar=2"), "hev1"),
         ("hevc.mkv", SMALL, X265.to_owned(), "hvc1"),
         ("mpeg2.mxf", NTSC, format!("{MPEG2} -pix_fmt yuv422p {FIELDS} {MONO_24}"), "mp2v"),
         // Its frames are located by the index tables.

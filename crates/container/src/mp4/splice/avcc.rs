@@ -2,9 +2,9 @@
 
 use protocol::media::isobmff::Reader;
 
-use super::movie::truncated;
 use crate::bits::Bits;
 use crate::error::{Error, damaged, too_large, unsupported};
+use crate::mp4::movie::truncated;
 
 /// An `avcC` box.
 #[derive(Debug, Clone, PartialEq, Eq)]
