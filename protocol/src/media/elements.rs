@@ -35,8 +35,6 @@ pub enum Feature {
     Deinterlacing,
     Dnxhr,
     OpenJpeg,
-    /// ProRes 422, 422 HQ and 4444. The worker encodes the smaller profiles itself.
-    ProresMaster,
     Text,
 }
 
@@ -51,7 +49,6 @@ const TABLE: &[(Purpose, &str)] = &[
     (For(Feature::Deinterlacing), "deinterlace"),
     (For(Feature::Dnxhr), "avenc_dnxhd avdec_dnxhd"),
     (For(Feature::OpenJpeg), "openjpegdec"),
-    (For(Feature::ProresMaster), "avenc_prores_ks avdec_prores"),
     (For(Feature::Text), TEXT),
     (Container(&["mp4", "mov", "m4v", "3gp"]), "qtdemux"),
     (Container(&["mkv", "matroska", "webm"]), "matroskademux"),
@@ -203,7 +200,6 @@ impl fmt::Display for Purpose {
             For(Feature::Deinterlacing) => f.write_str("interlaced video"),
             For(Feature::Dnxhr) => f.write_str("DNxHR proxies"),
             For(Feature::OpenJpeg) => f.write_str("RGB JPEG 2000 with more than 8 bits"),
-            For(Feature::ProresMaster) => f.write_str("encoding ProRes 422, HQ and 4444"),
             For(Feature::Text) => f.write_str("burn-ins and slates"),
             Container(names) => write!(f, "{} files", name(names)),
             CameraRaw(format) => write!(f, "{} files", name(&[format])),

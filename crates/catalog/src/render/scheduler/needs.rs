@@ -63,11 +63,7 @@ pub(super) fn of(catalog: &Catalog, job: &Job) -> Needs {
 
 fn features(preset: &Preset) -> impl Iterator<Item = Feature> {
     let has_text = preset.burn_in.name || preset.overlays.is_some();
-    let encoder = match preset.codec.family() {
-        "dnxhd" => Some(Feature::Dnxhr),
-        "prores" if preset.codec.is_master() => Some(Feature::ProresMaster),
-        _ => None,
-    };
+    let encoder = (preset.codec.family() == "dnxhd").then_some(Feature::Dnxhr);
     encoder.into_iter().chain(has_text.then_some(Feature::Text))
 }
 
@@ -84,7 +80,6 @@ mod tests {
         {
             let expected = match preset.name.as_str() {
                 name if name.starts_with("dnxhr") => vec![Feature::Dnxhr],
-                "prores-422" | "prores-hq" | "prores-4444" => vec![Feature::ProresMaster],
                 "review" => vec![Feature::Text],
                 _ => Vec::new(),
             };
