@@ -86,6 +86,10 @@ impl Frame<'_> {
         (self.width, self.height)
     }
 
+    pub fn scan(&self) -> Scan {
+        self.scan
+    }
+
     /// Whether the output is 4:4:4 with 12 bits per sample. Otherwise it is 4:2:2 with 10 bits.
     pub fn is_444(&self) -> bool {
         self.is_444

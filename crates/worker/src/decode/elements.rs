@@ -16,7 +16,7 @@ use protocol::media::elements::needs_openjpeg;
 use protocol::media::fallback::RenderPath;
 use protocol::media::probe::{Alpha, Probe, VideoTrack};
 
-use super::{conform, decoders, half_prores, pixel_format, skip_deblocking};
+use super::{conform, decoders, pixel_format, prores, skip_deblocking};
 use crate::base::pipeline::{Element, Pipeline, caps, chain, element, marker, queue, retag};
 pub use crate::source::Error;
 pub(crate) use crate::source::codec::is_progressive;
@@ -63,8 +63,8 @@ impl<'a> VideoDecoder<'a> {
             chain![decoded]
         } else if let Some((decoder, memory)) = self.gpu {
             chain![super::gpu::decoder(decoder, memory), decoded, conform]
-        } else if self.is_reduced() {
-            chain![half_prores::element(video, self.threads), decoded]
+        } else if let Some(decoder) = prores::decoder(self) {
+            chain![decoder, decoded, conform]
         } else if can_have_field_images(video) {
             // Frames are counted at the marker, so two images must have become one frame by then.
             chain![self.software()?, conform, decoded]
@@ -74,10 +74,9 @@ impl<'a> VideoDecoder<'a> {
         Ok(chain![entry(), elements])
     }
 
-    /// Whether frames are decoded at a lower resolution.
-    pub(crate) fn is_reduced(&self) -> bool {
-        let covers = |largest| half_prores::decoded_size(&self.probe.video, largest).is_some();
-        self.largest.is_some_and(covers)
+    /// The size of the decoded frames before rotation, if it can be below that of the source.
+    pub(crate) fn reduced_size(&self) -> Option<Resolution> {
+        prores::half_size(&self.probe.video, self.largest?)
     }
 
     fn software(&self) -> Result<Pipeline, Error> {
@@ -245,6 +244,21 @@ mod tests {
         let (path, code) = (RenderPath::Recovery, FailureCode::FramesLost);
         probe.take_path(Fallback { path, code });
         assert_eq!(factories(&probe).unwrap()[1], "avdec_h264");
+    }
+
+    #[test]
+    fn libavcodec_decodes_prores_only_for_alpha_and_recovery() {
+        let mut probe = probe();
+        "prores".clone_into(&mut probe.video.codec);
+        assert_eq!(factories(&probe).unwrap()[1], "reelmeshproresdec");
+
+        let mut transparent = probe.clone();
+        transparent.video.alpha = Alpha::Premultiplied;
+        assert_eq!(factories(&transparent).unwrap()[1], "avdec_prores");
+
+        let (path, code) = (RenderPath::Recovery, FailureCode::FramesLost);
+        probe.take_path(Fallback { path, code });
+        assert_eq!(factories(&probe).unwrap()[1], "avdec_prores");
     }
 
     #[test]

@@ -15,7 +15,7 @@ use protocol::worker::{FileTask, LadderTask, Step, Urgency};
 use super::cascade::{Cascade, Memory};
 use crate::base::pipeline::{Pipeline, chain, marker};
 use crate::decode::elements::{Error, turned};
-use crate::decode::{self, VideoDecoder, half_prores, shared_frames};
+use crate::decode::{self, VideoDecoder, shared_frames};
 use crate::encode::encoder::{self, KeyframeInterval, RateControl};
 use crate::jobs::gpu::{self, plan::LadderPlan};
 use crate::stage::{self, Request};
@@ -158,9 +158,7 @@ pub(crate) fn shared_decoder(task: &LadderTask, proxy: &FileTask) -> Option<Pipe
     let shared = crate::jobs::file::shared_decoder(proxy, threads)?;
 
     let needed = turned(top.resolution, video.rotation);
-    let reduced = shared
-        .largest
-        .and_then(|largest| half_prores::decoded_size(video, largest));
+    let reduced = shared.reduced_size();
     let is_large_enough =
         reduced.is_none_or(|size| size.width >= needed.width && size.height >= needed.height);
     // At a variable rate, a piece lacks the stored frames that it doesn't show.
@@ -289,16 +287,16 @@ mod tests {
 
     #[test]
     fn prores_is_reduced_only_if_that_covers_the_top_rendition() {
-        for (width, decoder) in [(3840, "reelmeshproresdec"), (2880, "avdec_prores")] {
+        for (width, is_reduced) in [(3840, true), (2880, false)] {
             let mut probe = ProbeBuilder::new(width, 2160, 60).build();
             let video = &mut probe.video;
             (video.codec, video.chroma) = ("prores".to_owned(), "4:2:2".to_owned());
             video.bit_depth = 10;
             let task = task(probe, 2);
 
-            let pipeline = of(&task, &task.renditions, None, None).unwrap();
+            let decoder = decoder(&task.probe, task.renditions[0].resolution, 2);
 
-            assert!(factories(&pipeline).contains(&decoder), "{pipeline}");
+            assert_eq!(decoder.reduced_size().is_some(), is_reduced);
         }
     }
 

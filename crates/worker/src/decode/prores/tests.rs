@@ -29,7 +29,7 @@ fn video() -> VideoTrack {
 }
 
 fn half() -> Pipeline {
-    element(&video(), 3).into()
+    element(Some(video().coded), 3).into()
 }
 
 fn libavcodec() -> Pipeline {
@@ -220,7 +220,7 @@ fn only_progressive_prores_of_twice_the_output_size_is_halved() {
     let with = |change: fn(&mut VideoTrack), largest| {
         let mut video = video();
         change(&mut video);
-        decoded_size(&video, largest)
+        half_size(&video, largest)
     };
     let half = size(100, 44);
     assert_eq!(with(|_| (), half), Some(half));

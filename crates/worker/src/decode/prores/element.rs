@@ -7,8 +7,9 @@ use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
 use gst_video::video_codec_state::Readable;
-use gst_video::{VideoCodecFrame, VideoCodecState, VideoFormat};
+use gst_video::{VideoBufferFlags, VideoCodecFrame, VideoCodecState, VideoFormat};
 use parking_lot::Mutex;
+use prores::Scan;
 use prores::decode::{Band, Error, Frame, Size, Target};
 use protocol::media::Resolution;
 
@@ -19,21 +20,20 @@ use crate::decode::decoder_errors;
 const BANDS_PER_THREAD: usize = 4;
 
 glib::wrapper! {
-    pub(crate) struct HalfProres(ObjectSubclass<Decoder>)
+    pub(crate) struct ProresDecoder(ObjectSubclass<Decoder>)
         @extends gst_video::VideoDecoder, gst::Element, gst::Object;
 }
 
-impl HalfProres {
-    /// Sets the probed frame size, which is the only one that is halved, and the number of threads.
-    pub(super) fn configure(&self, coded: Resolution, threads: u16) {
+impl ProresDecoder {
+    pub(super) fn configure(&self, halved: Option<Resolution>, threads: u16) {
         let threads = usize::from(threads.max(1));
         self.imp()
             .settings
-            .get_or_init(|| Settings { coded, threads });
+            .get_or_init(|| Settings { halved, threads });
     }
 }
 
-/// Implementation of [`HalfProres`].
+/// Implementation of [`ProresDecoder`].
 #[derive(Default)]
 pub(crate) struct Decoder {
     settings: OnceLock<Settings>,
@@ -41,7 +41,8 @@ pub(crate) struct Decoder {
 }
 
 struct Settings {
-    coded: Resolution,
+    /// The size of the frames that can be halved.
+    halved: Option<Resolution>,
     threads: usize,
 }
 
@@ -62,7 +63,7 @@ struct Output {
 #[glib::object_subclass]
 impl ObjectSubclass for Decoder {
     const NAME: &'static str = "ReelmeshProresDec";
-    type Type = HalfProres;
+    type Type = ProresDecoder;
     type ParentType = gst_video::VideoDecoder;
 }
 
@@ -74,7 +75,7 @@ impl ElementImpl for Decoder {
     describe_element! {
         name: "ProRes decoder",
         class: "Codec/Decoder/Video",
-        description: "Decodes ProRes at half resolution",
+        description: "Decodes ProRes at full or half resolution",
         sink: gst::Caps::new_empty_simple("video/x-prores"),
         src: gst::Caps::new_empty_simple("video/x-raw"),
     }
@@ -124,8 +125,8 @@ impl VideoDecoderImpl for Decoder {
         };
 
         let (width, height) = frame.coded_size();
-        let probed = (settings.coded.width, settings.coded.height);
-        let size = if (u32::from(width), u32::from(height)) == probed {
+        let halved = settings.halved.map(|size| (size.width, size.height));
+        let size = if halved == Some((width.into(), height.into())) {
             frame.smallest_size()
         } else {
             Size::Full
@@ -176,6 +177,11 @@ impl Decoder {
             .output_state()
             .ok_or(gst::FlowError::NotNegotiated)?;
         let buffer = output.output_buffer_mut().ok_or(gst::FlowError::Error)?;
+        buffer.set_video_flags(match frame.scan() {
+            Scan::Progressive => VideoBufferFlags::empty(),
+            Scan::TopFieldFirst => VideoBufferFlags::INTERLACED | VideoBufferFlags::TFF,
+            Scan::BottomFieldFirst => VideoBufferFlags::INTERLACED,
+        });
         let mut image = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, state.info())
             .map_err(|_| gst::FlowError::Error)?;
 
@@ -208,10 +214,9 @@ fn decode_bands(bands: Vec<Band<'_>>, threads: usize) -> Result<(), Error> {
         }
     };
 
-    std::thread::scope(|scope| {
+    rayon::in_place_scope(|scope| {
         for _ in 0..others {
-            // If a thread cannot be started, the others take its share.
-            std::thread::Builder::new().spawn_scoped(scope, work).ok();
+            scope.spawn(|_| work());
         }
         work();
     });
