@@ -57,8 +57,7 @@ async function cached(file, make) {
 const LOOP_SECONDS = 2;
 const grainy = (size) => `trim=start_frame=280,scale=${size}:flags=lanczos,noise=alls=5:allf=t`;
 /** Small frames side by side, with more detail than the ProRes decoder accepts for half size. */
-const SHARP =
-  "trim=start_frame=280,scale=480:270:flags=lanczos,unsharp=5:5:1.5,tile=8x8:overlap=63,noise=alls=5:allf=t";
+const SHARP = "scale=320:136:flags=lanczos,unsharp=5:5:1.5,tile=12x16:overlap=191,crop=3840:2160,noise=alls=5:allf=t";
 const HANDS = "crop=320:180:320:140,scale=960:540:flags=lanczos,tile=4x4:overlap=15,noise=alls=3:allf=t";
 const still = (size, filters) => `trim=end_frame=1,scale=${size},${filters},loop=-1:1`;
 /** Its frequency rises from zero in the centre to the Nyquist frequency at the left and right edges. */
@@ -82,7 +81,7 @@ export const CAMERA_SOURCES = {
   hevc: camera("UHD 10-bit HEVC", hevc(120, 25)),
   xavc: camera("UHD XAVC Intra", XAVC),
   dnxhr: camera("UHD DNxHR HQX", "-pix_fmt yuv422p10le -c:v dnxhd -profile:v dnxhr_hqx"),
-  sharp: camera("sharp UHD ProRes HQ", PRORES_HQ, { image: SHARP }),
+  sharp: camera("sharp UHD ProRes HQ", PRORES_HQ, { footage: "bikes.mp4", image: SHARP }),
   "h264-hd": camera("1080p H.264", `-pix_fmt yuv420p ${X264}`, { image: grainy("1920:1080") }),
   "hevc-hd": camera("1080p 10-bit HEVC", hevc(10, 50), { image: grainy("1920:1080") }),
   "6k": camera("6K ProRes HQ", PRORES_HQ, { image: grainy("6144:3456") }),

@@ -183,7 +183,7 @@ function tableRow(name, { rounds, frames }) {
   return {
     "Source → output": `${from} → ${OUTPUTS[output].title}`,
     Wall: time("ours"),
-    fps: middle(({ ours }) => frames / ours.wall).toFixed(1),
+    fps: (frames / middle(({ ours }) => ours.wall)).toFixed(1),
     CPU: `${middle(({ ours }) => ours.cpu).toFixed(1)} s`,
     "Cores busy": middle(({ ours }) => ours.cpu / ours.wall).toFixed(2),
     "Workers' peak memory": `${Math.max(...rounds.map(({ ours }) => ours.workers)).toFixed(0)} MiB`,
