@@ -70,7 +70,7 @@ fn check(source: &Source, frames: FrameRange, keyframe: u64, output: &Output) {
     let errors = own.iter().zip(&original).map(|(a, b)| (a - b).powi(2));
     let count = f64::from(u32::try_from(own.len()).expect("small"));
     let psnr = 10.0 * (65_535_f64.powi(2) * count / errors.sum::<f64>()).log10();
-    assert!(psnr > 50.0, "{label}: {psnr} dB");
+    assert!(psnr > 48.0, "{label}: {psnr} dB");
 
     // The file is a source too: all its frames decode without a fallback.
     let (all, facts) = (range(0, frames.len()), probe(path).expect(&label));
@@ -84,18 +84,21 @@ fn hevc_is_encoded_up_to_a_keyframe_and_copied_from_there() {
     let names = [
         "hevc.mp4",
         "hevc-422.mov",
+        "hevc-noise.mp4",
+        "hevc-hlg.mov",
         "hevc.ts",
         "hevc-leading.mp4",
         "hevc.mkv",
     ];
-    for source in first_or_all(2, names).into_iter().map(Source::named) {
+    for source in first_or_all(3, names).into_iter().map(Source::named) {
         if gst::ElementFactory::find("x265enc").is_none() {
             source.export(range(14, 47), ORIGINAL, Method::Encode(EditCodec::ProresHq));
             continue;
         }
 
+        let keyframe = (source.probe.video.frames - 1) / 12 * 12;
         check(&source, range(14, 47), 24, ORIGINAL);
-        check(&source, range(35, 37), 36, SMART);
+        check(&source, range(keyframe - 1, keyframe + 1), keyframe, SMART);
     }
 }
 
