@@ -162,6 +162,8 @@ for (const source of sources) {
   for (const [name, settings] of Object.entries(SUBCLIPS)) {
     // The original quality and the pull of an image sequence are its own files.
     if (!isMovie && name === "original") continue;
+    // 0.4.0 encoded all frames of HEVC in these modes.
+    if (source === SOURCES.hlg && ["smart", "original"].includes(name)) continue;
     const body = { ...RANGE, ...settings, render: true };
     const subclips = await check(name, RANGE.in_frame, (node) => render(node, source, "clips", body));
 

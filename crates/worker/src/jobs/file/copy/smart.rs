@@ -15,7 +15,7 @@ use container::mp4::samples::Sample;
 use container::mp4::splice::avcc::Avcc;
 use container::mp4::splice::hevc::{self, Hvcc};
 use gst_video::VideoFormat;
-use protocol::failure::Failure;
+use protocol::failure::{Failure, FailureCode};
 use protocol::file::Output as FileKind;
 use protocol::media::FrameRange;
 use protocol::media::probe::VideoTrack;
@@ -94,7 +94,10 @@ pub(super) fn start_at_in_point<'a>(
     }));
     samples[seam.head_times.len()].offset = encoded.samples.size_bytes;
 
-    let video = TrackCut::of_frames(track, &samples, seam.head_times[0], tracks.cut.duration);
+    // An edit can hide a part of the source's first frame.
+    let shown_from = track.edits.iter().find_map(|edit| edit.media_time);
+    let start = seam.head_times[0].max(shown_from.map_or(i64::MIN, u64::cast_signed));
+    let video = TrackCut::of_frames(track, &samples, start, tracks.cut.duration);
     let mut video = video.map_err(cannot_cut)?;
     video.set_file(VIRTUAL_FILE);
     video.parameter_sets = Some(sets);
@@ -172,8 +175,12 @@ impl Seam {
 
             let (copied, codec) = (FrameRange { start, ..frames }, lead_in::codec(track));
             let frame_type = &mut select::frame_types(track, source);
-            let body = select::excerpt(&index, codec, copied, Bounds::CleanStart, frame_type)?;
-            let body = body.samples;
+            let body = match select::excerpt(&index, codec, copied, Bounds::CleanStart, frame_type)
+            {
+                // An H.264 IDR frame can have leading frames too.
+                Err(failure) if failure.code == FailureCode::SubclipNotCut => continue,
+                excerpt => excerpt?.samples,
+            };
             return Ok(Some(Self { head_times, body }));
         }
         Ok(None)
