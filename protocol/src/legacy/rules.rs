@@ -68,6 +68,8 @@ rules! {
     has_refusal_codes = 7,
     /// The placeholder video of an audio file is rendered in long pieces.
     has_long_placeholder_pieces = 7,
+    /// An upload names the algorithm of its checksum file, so that the node hashes it as it arrives.
+    announces_digests = 7,
 
     // `apply` reaches the code of this crate that asks for these.
     /// Images, more file types, and files in ordinary folders such as `Audio` are imported.

@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use protocol::error_code::ErrorCode;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::CardLocation;
@@ -302,7 +301,7 @@ async fn open_at(
     location: Option<CardLocation>,
 ) -> Result<Opened, Error> {
     let algorithm = source.checksum_algorithm();
-    let algorithm = algorithm.filter(|_| level(connection) > FormatLevel::SIXTH);
+    let algorithm = algorithm.filter(|_| level(connection).announces_digests());
     let request = Request::Open(Open {
         key: source.key(),
         filename: source.filename().to_owned(),

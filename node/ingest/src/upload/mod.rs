@@ -29,7 +29,7 @@ mod pack;
 pub mod replica_server;
 pub mod replicate;
 
-pub mod digest;
+mod digest;
 mod finish;
 pub mod parts;
 pub mod reconcile;

@@ -33,6 +33,8 @@ const FRAME_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Interval of progress messages while a file is verified.
 const VERIFYING_EVERY: Duration = Duration::from_millis(500);
+/// How long a complete upload waits for its digest, which is far behind after a reconnection.
+const DIGEST_WAIT: Duration = Duration::from_secs(10);
 
 /// Maximum number of open uploads per connection; a client sends a few files in parallel.
 const UPLOADS_MAX: usize = 64;
@@ -290,7 +292,7 @@ impl Peer {
         let digest = self.digests.lock().remove(&finish.upload);
         let end = async {
             if let Some(digest) = digest.filter(|_| live.session().missing() == 0) {
-                drop(digest.await);
+                drop(tokio::time::timeout(DIGEST_WAIT, digest).await);
             }
             self.handle.finish(&live, Some(finish.hash)).await
         };

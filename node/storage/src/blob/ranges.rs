@@ -33,7 +33,7 @@ use node_telemetry::metrics;
 const PARTS_AT_ONCE: usize = 4;
 /// Timeout for sending a request, and for receiving the header of its response.
 pub(super) const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
-/// Longest time without progress on a stream, if no bandwidth limit applies.
+/// Longest wait for a stream, or for room in one if no bandwidth limit applies.
 pub(super) const STALL_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Time for which credit is sent ahead of the data, in addition to one round trip.
@@ -183,15 +183,13 @@ impl Peer {
         let mut bytes = Vec::with_capacity(length);
         loop {
             let mut slices = [const { Bytes::new() }; SLICES_AT_ONCE];
-            let read = tokio::time::timeout(STALL_TIMEOUT, stream.read_chunks(&mut slices));
-            let count = match read.await {
-                Ok(Ok(Some(count))) => count,
-                Ok(Ok(None)) if bytes.len() == length => return Ok(bytes.into()),
-                Ok(Ok(None)) => return Err(frames::Error::Ended.into()),
-                Ok(Err(error)) => return Err(frames::Error::from(error).into()),
-                // A dead peer is still detected, by the idle timeout of the connection.
-                Err(_) if self.meter.can_wait() => continue,
-                Err(_) => return Err(PeerError::Timeout),
+            // The peer can be waiting for a bandwidth limit, or relaying from a slow link. The idle
+            // timeout of the connection detects a dead one.
+            let read = stream.read_chunks(&mut slices).await;
+            let count = match read.map_err(frames::Error::from)? {
+                Some(count) => count,
+                None if bytes.len() == length => return Ok(bytes.into()),
+                None => return Err(frames::Error::Ended.into()),
             };
             let before = bytes.len();
             for slice in &slices[..count] {
