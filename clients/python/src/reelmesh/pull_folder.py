@@ -87,6 +87,7 @@ class PullFolder:
 
         failures: dict[str, str] = {}
         finished: list[dict[str, Any]] = []
+        conflicts: list[FileExistsError] = []
         recorded_at = time.monotonic()
         pool = ThreadPoolExecutor(PARALLEL)
         try:
@@ -95,10 +96,10 @@ class PullFolder:
                 downloads = list(itertools.islice(futures, len(file.data["downloads"])))
                 try:
                     finished.append(_entry(file, [download.result() for download in downloads]))
-                except FileExistsError:
+                except FileExistsError as conflict:
                     # The next pull then chooses another path.
                     finished.append({**_entry(file, []), "is_blocked": True})
-                    raise
+                    conflicts.append(conflict)
                 except Error as error:
                     if error.status not in (404, 409) and error.code != "download_damaged":
                         raise
@@ -110,6 +111,9 @@ class PullFolder:
         finally:
             pool.shutdown(cancel_futures=True)
             self._record(finished)
+
+        if conflicts:
+            raise conflicts[0]
         return failures
 
     def write_lists(self, list_csv: str) -> None:
