@@ -179,7 +179,7 @@ impl FileEncoder<'_> {
                 .set("speed-preset", "veryfast")
                 .set("key-int-max", self.gop_frames())
                 .set("bframes", 2)
-                .set("option-string", "open-gop=0"),
+                .set("option-string", "open-gop=0:partitions=i8x8,i4x4"),
             (None, None) => x264
                 .set("quantizer", 20)
                 .set("bitrate", 200_000)
