@@ -102,6 +102,34 @@ fn an_unavailable_file_does_not_stop_the_download_of_a_card() {
 }
 
 #[test]
+fn a_sidecar_file_takes_only_one_request() {
+    let cluster = single_node();
+    let (url, card) = (&cluster.machines[0].url, cluster.path("A001"));
+    for (name, content) in CARD {
+        write(&card.join(name), content);
+    }
+    done(&["upload", "--server", url, card.to_str().expect("UTF-8")]);
+    let requests = |route: &str| -> u64 {
+        let metrics = cluster.fetch(0, "/metrics").expect("answered");
+        let (metrics, label) = (
+            String::from_utf8_lossy(&metrics),
+            format!("\"/api/v1{route}\""),
+        );
+        let lines = metrics
+            .lines()
+            .filter(|line| line.contains("_count{") && line.contains(&label));
+        lines
+            .filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok())
+            .sum()
+    };
+
+    let before = requests("/videos/{id}");
+    assert_eq!(download_all(&cluster).1["downloaded"], 4);
+    assert_eq!(requests("/videos/{id}/original"), 3);
+    assert_eq!(requests("/videos/{id}"), before);
+}
+
+#[test]
 fn every_file_can_be_downloaded_extracted_and_restored() {
     let mut cluster = single_node();
     let url = cluster.machines[0].url.clone();

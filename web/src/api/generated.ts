@@ -6959,6 +6959,7 @@ export interface components {
       is_superseded?: boolean;
       /** @description Relative to the card's folder, separated by `/`. */
       path: string;
+      project?: null | components["schemas"]["ProjectId"];
       /** Format: int64 */
       size_bytes: number;
       status?: null | components["schemas"]["VideoStatus"];

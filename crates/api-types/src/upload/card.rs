@@ -129,6 +129,8 @@ pub struct CardFile {
     pub id: Option<VideoId>,
     /// `kept` for files that are not videos; `null` for an empty file.
     pub status: Option<VideoStatus>,
+    /// `null` for an empty file.
+    pub project: Option<ProjectId>,
     /// Hash of the content; `null` until the upload is complete, and for an empty file.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,

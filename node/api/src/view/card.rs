@@ -46,12 +46,14 @@ pub(crate) fn contents(
     let shown = |indexes: Vec<usize>| {
         let shown = indexes.into_iter().map(|index| {
             let (path, video) = files[index];
+            let hashed = video.filter(|video| !video.is_unread());
             body::upload::card::CardFile {
                 path: path.to_owned(),
                 size_bytes: shapes[index].size_bytes,
                 id: video.map(|video| video.id),
                 status: video.map(|video| super::video::status(video.status)),
-                blake3: video.and_then(|video| Some(video.blob?.to_string())),
+                project: video.map(|video| video.project),
+                blake3: hashed.and_then(|video| Some(video.blob?.to_string())),
                 is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
                 is_outdated: gaps.outdated.contains(path),
                 is_superseded: choice.superseded_files.contains(path),

@@ -61,6 +61,8 @@ struct Export<'a> {
     bins: BTreeMap<BinId, Bin>,
     /// The card files and parts that have been handled.
     seen: BTreeSet<VideoId>,
+    /// The card files that have been handled only for some of their cards.
+    sidecars: BTreeSet<VideoId>,
     /// The paths of the subtitle files that have been handled.
     subtitle_files: BTreeMap<VideoId, Vec<String>>,
     /// For each card with a file in the download, the project that gets its empty files.
@@ -96,6 +98,7 @@ pub(super) async fn run(
             .collect(),
         bins: bins.items.into_iter().map(|bin| (bin.id, bin)).collect(),
         seen: BTreeSet::new(),
+        sidecars: BTreeSet::new(),
         subtitle_files: BTreeMap::new(),
         cards: BTreeMap::new(),
     };
@@ -183,8 +186,16 @@ impl Export<'_> {
         let card = &contents.card;
         let name = |file: &CardFile| format!("{}/{}", card.name, file.path);
 
+        // The card has all the details of a complete file that isn't a video.
+        let is_sidecar = |file: &&CardFile| {
+            file.status == Some(VideoStatus::Kept)
+                && file.project.is_some()
+                && file.blake3.is_some()
+        };
+        let (sidecars, others): (Vec<_>, Vec<_>) = files(contents).partition(is_sidecar);
+
         // A video that was not in the project's list belongs to another project.
-        let unlisted = files(contents).filter(|file| {
+        let unlisted = others.into_iter().filter(|file| {
             self.only.is_none()
                 || matches!(
                     file.status,
@@ -197,21 +208,29 @@ impl Export<'_> {
         let is_video = |video: &Video| video.status != VideoStatus::Kept && video.part_of.is_none();
         Box::pin(self.items(&items, is_video)).await?;
 
+        let mut plain = Vec::new();
+        for file in sidecars {
+            let project = file
+                .project
+                .filter(|id| self.only.is_none_or(|only| only == *id));
+            if let Some((id, project)) = file.id.zip(project)
+                && !self.seen.contains(&id)
+            {
+                self.sidecars.insert(id);
+                self.cards.entry(card.id).or_insert(project);
+                plain.push((project, file));
+            }
+        }
+
         // A card with only empty files belongs to no project.
         let has_no_project = files(contents).all(|file| file.id.is_none());
         let default = Some(ProjectId::LIBRARY)
             .filter(|id| has_no_project && self.only.is_none_or(|only| only == *id));
-        let Some(project) = self.cards.get(&card.id).copied().or(default) else {
-            return Ok(());
-        };
-        for file in files(contents).filter(|file| file.id.is_none()) {
-            let result = match self.file(project, None, Some((card.id, &card.name, &file.path))) {
-                Ok(empty) => self.save(vec![empty]).await?.remove(0),
-                Err(failure) => Err(failure),
-            };
-            self.report.check(&name(file), None, result)?;
+        if let Some(project) = self.cards.get(&card.id).copied().or(default) {
+            let empty = files(contents).filter(|file| file.id.is_none());
+            plain.extend(empty.map(|file| (project, file)));
         }
-        Ok(())
+        Box::pin(self.card_files(card, plain)).await
     }
 
     /// Fetches those of the `files`, which are given with their names, that haven't been handled.

@@ -2,6 +2,7 @@
 
 use api_types::library::download::{Download, DownloadList};
 use api_types::library::video::{Video, VideoStatus};
+use api_types::upload::card::{Card, CardFile};
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::name::{portable, portable_name};
 
@@ -36,7 +37,7 @@ impl Export<'_> {
                     || video.filename.clone(),
                     |(_, card, path)| format!("{card}/{path}"),
                 );
-                let file = self.file(video.project, Some(video), place);
+                let file = self.file(video, place);
                 if let Some(file) = self.report.check(&name, Some(video.id), file)? {
                     files.push(file);
                     owners.push((index, name));
@@ -51,34 +52,53 @@ impl Export<'_> {
         Ok(paths)
     }
 
-    /// The key and the download of one file. Without a video, it is empty.
-    pub(super) fn file(
+    /// The key and the download of a video's original.
+    fn file(
         &mut self,
-        project: ProjectId,
-        video: Option<&Video>,
+        video: &Video,
         place: Option<OnCard<'_>>,
     ) -> Result<(String, Download), Failure> {
-        if video.is_some_and(|video| video.status == VideoStatus::Uploading) {
+        if video.status == VideoStatus::Uploading {
             return Err(Failure::item(
                 "it has not finished uploading; resume the upload, or delete it with `reelmesh rm`",
             ));
         }
-        let id = video.map_or(VideoId::LEAST, |video| video.id);
-        let key = match place {
-            Some((card, _, path)) => format!("file {id} {card} {path}"),
-            None => format!("file {id}"),
-        };
+        let path = self.preferred_path(video.project, &video.filename, place)?;
+        Ok(download(
+            video.id,
+            place,
+            path,
+            video.size_bytes,
+            video.blake3.clone(),
+        ))
+    }
 
-        let name = video.map_or("", |video| video.filename.as_str());
-        let empty = || Some(blake3::hash(b"").to_string());
-        let download = Download {
-            path: self.preferred_path(project, name, place)?,
-            url: format!("/api/v1/videos/{id}/original"),
-            size_bytes: video.map_or(0, |video| video.size_bytes),
-            blake3: video.map_or_else(empty, |video| video.blake3.clone()),
-            outdated: false,
-        };
-        Ok((key, download))
+    /// Saves the sidecar files and the empty files of a card, each in the given project.
+    pub(super) async fn card_files(
+        &mut self,
+        card: &Card,
+        files: Vec<(ProjectId, &CardFile)>,
+    ) -> Result<(), Error> {
+        let (mut downloads, mut owners) = (Vec::new(), Vec::new());
+        for (project, file) in files {
+            let name = format!("{}/{}", card.name, file.path);
+            let place = Some((card.id, card.name.as_str(), file.path.as_str()));
+            let path = self.preferred_path(project, "", place);
+            if let Some(path) = self.report.check(&name, file.id, path)? {
+                let empty = || Some(blake3::hash(b"").to_string());
+                let (id, hash) = (
+                    file.id.unwrap_or(VideoId::LEAST),
+                    file.blake3.clone().or_else(empty),
+                );
+                downloads.push(download(id, place, path, file.size_bytes, hash));
+                owners.push((name, file.id));
+            }
+        }
+
+        for ((name, id), result) in owners.into_iter().zip(self.save(downloads).await?) {
+            self.report.check(&name, id, result)?;
+        }
+        Ok(())
     }
 
     /// Returns the path that each file has got.
@@ -157,4 +177,26 @@ impl Export<'_> {
         );
         Ok(self.folder.subfolder(&key, ORIGINALS, &title)?)
     }
+}
+
+/// The download of an original, with its key in the journal.
+fn download(
+    id: VideoId,
+    place: Option<OnCard<'_>>,
+    path: String,
+    size_bytes: u64,
+    blake3: Option<String>,
+) -> (String, Download) {
+    let key = match place {
+        Some((card, _, path)) => format!("file {id} {card} {path}"),
+        None => format!("file {id}"),
+    };
+    let download = Download {
+        path,
+        url: format!("/api/v1/videos/{id}/original"),
+        size_bytes,
+        blake3,
+        outdated: false,
+    };
+    (key, download)
 }

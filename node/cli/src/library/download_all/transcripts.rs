@@ -53,7 +53,8 @@ impl Export<'_> {
         let page: Page<UnattachedSubtitles> =
             self.client.fetch_with_retry("/subtitle-files", &[]).await?;
         for file in page.items {
-            if self.only.is_none_or(|only| only == file.project) && !self.seen.contains(&file.id) {
+            let is_saved = self.seen.contains(&file.id) || self.sidecars.contains(&file.id);
+            if self.only.is_none_or(|only| only == file.project) && !is_saved {
                 let result = self.subtitle_file(file.id, &file.filename).await;
                 self.report.check(&file.filename, Some(file.id), result)?;
             }
