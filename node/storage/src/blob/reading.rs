@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, join};
 use protocol::blob::Pages;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
@@ -244,8 +244,9 @@ impl Chunks {
         })
     }
 
-    /// Returns chunk `index` and its hash, from this disk if it is undamaged there.
-    async fn chunk(self, index: u32) -> io::Result<(Bytes, ChunkHash)> {
+    /// Returns chunk `index` and its hash, from this disk if it is undamaged there. The disk is
+    /// read at once: a buffered stream doesn't poll a new future while an earlier one is ready.
+    fn chunk(self, index: u32) -> impl Future<Output = io::Result<(Bytes, ChunkHash)>> {
         let (layout, hashes) = (self.layout, self.hashes.clone());
         let verify_chunk = move |bytes: &[u8]| {
             let found = ChunkHash::of(layout, index, bytes);
@@ -254,24 +255,28 @@ impl Chunks {
                 .is_none_or(|hashes| hashes.is(index, &found));
             is_correct.then_some(found)
         };
-        if let Some(file) = self.file {
+        let read = self.file.map(|file| {
             let verify_chunk = verify_chunk.clone();
-            let read = blocking(move || {
+            tokio::task::spawn_blocking(move || {
                 let bytes = read_chunk(&file, layout, index)?;
                 let found = verify_chunk(&bytes);
-                Ok(found.map(|found| (Bytes::from(bytes), found)))
-            });
-            match read.await {
-                Ok(Some(found)) => return Ok(found),
-                Err(error) if !is_loss(&error) => return Err(error),
-                Ok(None) | Err(_) => self.fetcher.store().report_damage(&self.hash),
+                io::Result::Ok(found.map(|found| (Bytes::from(bytes), found)))
+            })
+        });
+
+        let (fetcher, hash) = (self.fetcher, self.hash);
+        async move {
+            if let Some(read) = read {
+                match join(read).await {
+                    Ok(Some(found)) => return Ok(found),
+                    Err(error) if !is_loss(&error) => return Err(error),
+                    Ok(None) | Err(_) => fetcher.store().report_damage(&hash),
+                }
             }
+            let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
+            let read = fetcher.read_verified(hash, offset, length, verify_chunk);
+            read.await.map_err(io::Error::other)
         }
-        let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
-        let read = self
-            .fetcher
-            .read_verified(self.hash, offset, length, verify_chunk);
-        read.await.map_err(io::Error::other)
     }
 
     /// Fails before the last chunk is sent if the whole file does not match its hash.
