@@ -13,8 +13,6 @@ use anyhow::{Context, bail};
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority::{self, Identity};
 use protocol::cluster::alpn::RAFT;
-use protocol::cluster::join::Admission;
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -31,13 +29,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
     for node in 2..=4 {
         let tls = dir.join(format!("n{node}")).join("tls");
         let public_key = authority::candidate_key(&tls)?;
-        let admission = Admission {
-            node: NodeId(node),
-            certificate_pem: founder.certify(NodeId(node), &public_key)?,
-            authority_pem: founder.authority_pem(),
-            authority_key_pem: None,
-            level: FormatLevel::default(),
-        };
+        let admission = founder.admit(NodeId(node), &public_key)?;
         Identity::keep(&tls, &admission)?;
     }
     for node in 1..=3 {

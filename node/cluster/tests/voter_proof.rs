@@ -9,10 +9,8 @@ use coordinator::raft::{self, Change, Handle, Network as _, Peer};
 use node_base::authority::{Identity, candidate_key};
 use node_cluster::{Client, Peers, Server};
 use protocol::cluster::alpn::RAFT;
-use protocol::cluster::join::Admission;
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::codec;
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tempfile::TempDir;
 use testkit::{cluster::voter, commands};
@@ -51,13 +49,7 @@ impl Machine {
         let dir = TempDir::new().expect("a folder");
         let tls = dir.path().join("tls");
         let key = candidate_key(&tls).expect("a key");
-        let admission = Admission {
-            node: NodeId(id),
-            certificate_pem: self.identity.certify(NodeId(id), &key).expect("issued"),
-            authority_pem: self.identity.authority_pem(),
-            authority_key_pem: None,
-            level: FormatLevel::NEWEST,
-        };
+        let admission = self.identity.admit(NodeId(id), &key).expect("issued");
         Identity::keep(&tls, &admission).expect("stored");
 
         let identity = Arc::new(Identity::open(&tls).expect("valid"));

@@ -7,8 +7,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use api_types::cluster::ca::CaStatus;
 use node_base::authority::{Identity, MemoryKey};
 use protocol::cluster::alpn::{RAFT, SERVER_NAME};
-use protocol::cluster::join::Admission;
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 
 use super::{Cluster, PATIENCE, done, eventually, reelmesh, refused};
@@ -16,13 +14,7 @@ use super::{Cluster, PATIENCE, done, eventually, reelmesh, refused};
 /// The endpoint of a machine that has the CA key in `old`, and poses as node 3.
 fn impostor(old: &Identity, target: SocketAddr) -> quinn::Endpoint {
     let (node, key) = (NodeId(3), MemoryKey::generate().expect("a key"));
-    let admission = Admission {
-        node,
-        certificate_pem: old.certify(node, key.public_key()).expect("the CA key"),
-        authority_pem: old.authority_pem(),
-        authority_key_pem: None,
-        level: FormatLevel::default(),
-    };
+    let admission = old.admit(node, key.public_key()).expect("the CA key");
     let identity = Identity::in_memory(&key, &admission).expect("valid");
     let tls = identity.peer_config(RAFT.names()).expect("valid");
     transport::bind_client(target, tls).expect("a port")

@@ -23,6 +23,7 @@ use std::sync::Arc;
 
 use protocol::cluster::ca::FOUNDER;
 use protocol::cluster::join::Admission;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use rcgen::{Issuer, KeyPair};
 use rustls::client::Resumption;
@@ -261,6 +262,20 @@ impl Identity {
         let mut chain = self.certify_by(&now.issuer().pem, node, public_key)?;
         chain.push_str(&to_pem(&now.chain[1..]));
         Ok(chain)
+    }
+
+    /// Certifies a joining node. The admission has the default format level, and no CA key.
+    ///
+    /// # Errors
+    /// The same as for [`Self::certify`].
+    pub fn admit(&self, node: NodeId, public_key: &[u8]) -> Result<Admission, Error> {
+        Ok(Admission {
+            node,
+            certificate_pem: self.certify(node, public_key)?,
+            authority_pem: self.authority_pem(),
+            authority_key_pem: None,
+            level: FormatLevel::default(),
+        })
     }
 
     /// Like [`Self::certify`], for the CA with the certificate `ca_pem`, and without the chain.

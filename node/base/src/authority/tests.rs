@@ -3,7 +3,6 @@
 use std::os::unix::fs::PermissionsExt;
 
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
-use protocol::format_level::FormatLevel;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier as _;
@@ -68,13 +67,7 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
         public_key,
         "a second attempt"
     );
-    let admission = Admission {
-        node: NodeId(2),
-        certificate_pem: founder.certify(NodeId(2), &public_key).unwrap(),
-        authority_pem: founder.authority_pem(),
-        authority_key_pem: None,
-        level: FormatLevel::default(),
-    };
+    let admission = founder.admit(NodeId(2), &public_key).unwrap();
     Identity::keep(&other, &admission).unwrap();
     let joined = Identity::load(&other).unwrap().unwrap();
     assert_eq!(
@@ -107,13 +100,7 @@ fn a_pool_worker_can_authenticate_only_as_a_client() {
     let dir = tempfile::tempdir().unwrap();
     let founder = Identity::open(dir.path()).unwrap();
     let (node, key) = (NodeId::FIRST_POOL_WORKER, MemoryKey::generate().unwrap());
-    let admission = Admission {
-        node,
-        certificate_pem: founder.certify(node, key.public_key()).unwrap(),
-        authority_pem: founder.authority_pem(),
-        authority_key_pem: None,
-        level: FormatLevel::default(),
-    };
+    let admission = founder.admit(node, key.public_key()).unwrap();
     let worker = Identity::in_memory(&key, &admission).unwrap();
     worker.peer_config(vec![b"x".to_vec()]).unwrap();
     assert_eq!(

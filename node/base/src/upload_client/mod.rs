@@ -19,13 +19,12 @@ use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{
-    ANSWER_MAX, Answer, CHUNK_SIZE, ChunkHash, Finish, Known, NodeUploadStatus, Open, Opened,
-    PROOF_LABEL, Put, QueryStatus, Refused, Request,
+    ANSWER_MAX, Answer, CHUNK_SIZE, Finish, Known, NodeUploadStatus, Open, Opened, PROOF_LABEL,
+    Put, QueryStatus, Refused, Request,
 };
 use quinn::Connection;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
-use tokio::task::coop::unconstrained;
 
 use crate::checksum_files;
 use crate::runtime::blocking;
@@ -355,9 +354,12 @@ async fn send_missing(
     let missing = blocking(move || shared.in_order(missing)).await;
     let missing: Arc<[u32]> = missing.into();
     let next = Arc::new(AtomicU32::new(0));
-    let in_order = Arc::new(Mutex::new(()));
+    // A checksum needs the chunks in order. Without one, they are read in parallel.
+    let in_order = source
+        .checksum_algorithm()
+        .map(|_| Arc::new(Mutex::new(())));
     let stream = || {
-        let in_order = Arc::clone(&in_order);
+        let in_order = in_order.clone();
         let (connection, source) = (connection.clone(), Arc::clone(source));
         let (missing, next) = (Arc::clone(&missing), Arc::clone(&next));
         let (upload, on_event) = (opened.upload, Arc::clone(on_event));
@@ -365,12 +367,18 @@ async fn send_missing(
         async move {
             let _open = open;
             loop {
+                let reading = match &in_order {
+                    Some(lock) => Some(lock.lock().await),
+                    None => None,
+                };
                 let turn = next.fetch_add(1, Ordering::Relaxed) as usize;
                 let Some(&index) = missing.get(turn) else {
                     return Ok::<(), Error>(());
                 };
-                let is_last = turn + 1 == missing.len();
-                let (hash, bytes) = read_chunk(&source, index, is_last, &in_order).await?;
+                let (shared, is_last) = (Arc::clone(&source), turn + 1 == missing.len());
+                let (hash, bytes) = blocking(move || shared.chunk_to_send(index, is_last)).await?;
+                drop(reading);
+
                 let length = source.layout().length(index);
                 let put = Put {
                     upload,
@@ -407,33 +415,6 @@ async fn send_missing(
             }
         }
     }
-}
-
-/// Chunks are read in parallel, but a checksum needs them in order, which the fair lock `in_order`
-/// restores. The last chunk is returned only if the checksum matches.
-async fn read_chunk(
-    source: &Arc<Source>,
-    index: u32,
-    is_last: bool,
-    in_order: &Mutex<()>,
-) -> Result<(ChunkHash, Bytes), Error> {
-    let shared = Arc::clone(source);
-    let read = blocking(move || shared.chunk(index));
-    if source.checksum_algorithm().is_none() {
-        return read.await;
-    }
-
-    // An exhausted task budget would make the lock yield before this task has joined its queue.
-    let (_turn, read) = tokio::join!(unconstrained(in_order.lock()), read);
-    let (source, (hash, bytes)) = (Arc::clone(source), read?);
-    blocking(move || {
-        source.add_to_checksum(index, &bytes);
-        if is_last {
-            source.check_checksum(&|_| ())?;
-        }
-        Ok((hash, bytes))
-    })
-    .await
 }
 
 /// Waits for `work` as long as the connection keeps sending data. On a slow link, a chunk is queued

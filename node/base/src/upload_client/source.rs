@@ -248,25 +248,35 @@ impl Source {
         Some(self.checksum.as_ref()?.entry.hash.as_ref()?.0)
     }
 
-    /// Adds a chunk to the checksum if it is the next one. Otherwise it is read again at the end.
-    pub(super) fn add_to_checksum(&self, index: u32, bytes: &[u8]) {
+    /// Reads a chunk, and adds it to the checksum if it is the next one. The last chunk of an upload
+    /// is returned only if the checksum matches. Blocks.
+    pub(super) fn chunk_to_send(
+        &self,
+        index: u32,
+        is_last: bool,
+    ) -> Result<(ChunkHash, Bytes), Error> {
+        let (hash, bytes) = self.chunk(index)?;
         if let Some(checksum) = &self.checksum {
             let (count, hasher) = &mut *checksum.hashed.lock();
             if *count == index {
-                hasher.update(bytes);
+                hasher.update(&bytes);
                 *count += 1;
             }
         }
+        if is_last {
+            self.check_checksum(&|_| ())?;
+        }
+        Ok((hash, bytes))
     }
 
     /// Hashes the chunks that the checksum lacks, and compares it. Blocks.
-    pub(super) fn check_checksum(&self, on_progress: &dyn Fn(u64)) -> Result<(), Error> {
+    fn check_checksum(&self, on_progress: &dyn Fn(u64)) -> Result<(), Error> {
         let Some(Checksum { entry, hashed }) = &self.checksum else {
             return Ok(());
         };
         let count = hashed.lock().0;
         for index in count..self.layout.chunks() {
-            self.add_to_checksum(index, &self.chunk(index)?.1);
+            self.chunk_to_send(index, false)?;
             on_progress(self.layout.offset(index + 1).min(self.size_bytes()));
         }
 
@@ -358,8 +368,7 @@ impl Source {
             return Ok(Bytes::new());
         };
 
-        let (_, bytes) = self.chunk(index)?;
-        self.add_to_checksum(index, &bytes);
+        let (_, bytes) = self.chunk_to_send(index, false)?;
         let skipped = usize::try_from(offset % u64::from(CHUNK_SIZE)).unwrap_or_default();
         let rest = bytes.slice(skipped..);
         self.sent_bytes

@@ -202,11 +202,9 @@ impl Server {
     ) -> Result<Admission, authority::Error> {
         let authority_key_pem = with_key.then(|| self.identity.authority_key_pem());
         Ok(Admission {
-            node,
-            certificate_pem: self.identity.certify(node, public_key)?,
-            authority_pem: self.identity.authority_pem(),
             authority_key_pem: authority_key_pem.transpose()?,
             level: self.catalog.level(),
+            ..self.identity.admit(node, public_key)?
         })
     }
 }

@@ -4,8 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use media::checksum::{Algorithm, Hasher};
 use node_base::runtime::blocking;
-use node_storage::blob::Digester;
+use protocol::upload::ChunkHash;
 use tokio::time::timeout;
 
 use super::active_upload::ActiveUpload;
@@ -19,24 +20,28 @@ const POLL_EVERY: Duration = Duration::from_secs(1);
 pub(super) async fn follow(
     handle: Handle,
     live: Arc<ActiveUpload>,
-    algorithm: String,
+    algorithm: Algorithm,
 ) -> Option<()> {
-    let mut progress = handle.progress();
-    let mut digester = Digester::new(&algorithm, live.layout().size_bytes())?;
+    let (mut progress, layout) = (handle.progress(), live.layout());
+    let (mut hasher, mut chunks) = (Hasher::new(algorithm), Vec::new());
 
-    for index in 0..live.layout().chunks() {
+    for index in 0..layout.chunks() {
         while !live.session().has(index) {
             drop(timeout(POLL_EVERY, progress.changed()).await);
         }
         let _permit = live.buffers().write_permit().await;
         let live = Arc::clone(&live);
         let hashed = blocking(move || {
-            digester.update(&live.folder().read(index).ok()?);
-            Some(digester)
+            let bytes = live.folder().read(index).ok()?;
+            hasher.update(&bytes);
+            chunks.push(ChunkHash::of(layout, index, &bytes));
+            Some((hasher, chunks))
         });
-        digester = hashed.await?;
+        (hasher, chunks) = hashed.await?;
     }
 
-    blocking(move || digester.keep(&handle.inner().blobs)).await;
+    // The key is the hash of the same bytes, so a faulty read can't give an original a wrong digest.
+    let (hash, digest) = (layout.root(&chunks)?, hasher.text());
+    blocking(move || handle.inner().blobs.keep_digest(&hash, algorithm, &digest)).await;
     Some(())
 }

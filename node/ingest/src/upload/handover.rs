@@ -16,15 +16,14 @@ use catalog::upload::Upload;
 use catalog::upload::resume::{Gathered, IngestCommand, MoveUpload};
 use futures::{StreamExt, stream};
 use node_base::runtime::{blocking, spawn};
-use protocol::cluster::alpn::peer_name;
 use protocol::id::NodeId;
 use protocol::upload::spool::{ANSWER_MAX, Answer, LISTED_MAX, Request};
-use protocol::upload::{CHUNK_SIZE, ChunkHash, Refused};
+use protocol::upload::{CHUNK_SIZE, ChunkHash};
 use tracing::{debug, info};
-use transport::DialError;
 use transport::stream::{read_frame, write_frame};
 
 use super::active_upload::ActiveUpload;
+use super::peer::{Peer, PeerError};
 use super::registry::Handle;
 use super::session::Record;
 use super::{Error, writer};
@@ -51,34 +50,6 @@ const FAILURE_COOLDOWN: Duration = Duration::from_secs(30);
 pub(super) struct State {
     pub(super) is_running: bool,
     failed_at: Option<Instant>,
-}
-
-/// A node that has chunks of an upload.
-#[derive(Debug, Clone)]
-struct Donor {
-    node: NodeId,
-    address: String,
-}
-
-/// Why chunks could not be fetched from a donor.
-#[derive(Debug, thiserror::Error)]
-enum FetchError {
-    #[error(transparent)]
-    Dial(#[from] DialError),
-    #[error(transparent)]
-    Connection(#[from] quinn::ConnectionError),
-    #[error(transparent)]
-    Frame(#[from] transport::stream::Error),
-    #[error(transparent)]
-    Read(#[from] quinn::ReadToEndError),
-    #[error(transparent)]
-    Refused(#[from] Refused),
-    #[error(transparent)]
-    Here(#[from] Error),
-    #[error("the node sent a response that does not match the request")]
-    Wrong,
-    #[error("the node did not respond in time")]
-    Silent,
 }
 
 impl Handle {
@@ -131,7 +102,7 @@ impl Handle {
     async fn fetch_tail(
         &self,
         live: &ActiveUpload,
-        donor: &Donor,
+        donor: &Peer,
         chunks: &[(u32, ChunkHash)],
     ) -> Option<(u64, Bytes)> {
         let (upload, layout) = (live.upload(), live.layout());
@@ -170,7 +141,7 @@ impl Handle {
     }
 
     /// The donor `node`, if it is up.
-    fn donor(&self, node: NodeId) -> Option<Donor> {
+    fn donor(&self, node: NodeId) -> Option<Peer> {
         if !self.is_up(node) {
             return None;
         }
@@ -179,16 +150,16 @@ impl Handle {
             let is_there = node.removed_at.is_none() && !node.address.is_empty();
             is_there.then(|| node.address.clone())
         })?;
-        Some(Donor { node, address })
+        Some(Peer { node, address })
     }
 
     async fn listed(
         &self,
         live: &ActiveUpload,
-        donor: Donor,
-    ) -> Option<(Donor, Vec<(u32, ChunkHash)>)> {
+        donor: Peer,
+    ) -> Option<(Peer, Vec<(u32, ChunkHash)>)> {
         let list = tokio::time::timeout(LIST_WITHIN, self.list(live, &donor)).await;
-        match list.unwrap_or(Err(FetchError::Silent)) {
+        match list.unwrap_or(Err(PeerError::Silent)) {
             Ok(chunks) => Some((donor, chunks)),
             Err(error) => {
                 debug!(upload = %live.upload(), node = %donor.node, %error, "cannot list the chunks of a donor");
@@ -200,15 +171,15 @@ impl Handle {
     async fn list(
         &self,
         live: &ActiveUpload,
-        donor: &Donor,
-    ) -> Result<Vec<(u32, ChunkHash)>, FetchError> {
+        donor: &Peer,
+    ) -> Result<Vec<(u32, ChunkHash)>, PeerError> {
         let mut chunks: Vec<(u32, ChunkHash)> = Vec::new();
         loop {
             let from = chunks.last().map_or(0, |&(index, _)| index + 1);
             let upload = live.upload();
             let (answer, _) = self.ask(donor, Request::List { upload, from }).await?;
             let Answer::Listed(some) = answer else {
-                return Err(FetchError::Wrong);
+                return Err(PeerError::Wrong);
             };
             let is_last = some.len() < LISTED_MAX;
             for (index, hash) in some {
@@ -216,7 +187,7 @@ impl Handle {
                 // ends.
                 let is_next = chunks.last().is_none_or(|&(last, _)| index > last);
                 if !is_next || index >= live.layout().chunks() {
-                    return Err(FetchError::Wrong);
+                    return Err(PeerError::Wrong);
                 }
                 chunks.push((index, hash));
             }
@@ -227,7 +198,7 @@ impl Handle {
     }
 
     /// Counts `chunks` as received and fetches them in the background.
-    fn gather(&self, live: &Arc<ActiveUpload>, donor: Donor, chunks: Vec<(u32, ChunkHash)>) {
+    fn gather(&self, live: &Arc<ActiveUpload>, donor: Peer, chunks: Vec<(u32, ChunkHash)>) {
         let is_first = live
             .gathering
             .send_if_modified(|state| !std::mem::replace(&mut state.is_running, true));
@@ -270,9 +241,9 @@ impl Handle {
     async fn fetch_all(
         &self,
         live: &Arc<ActiveUpload>,
-        donor: &Donor,
+        donor: &Peer,
         needed: Vec<(u32, ChunkHash)>,
-    ) -> Result<(), FetchError> {
+    ) -> Result<(), PeerError> {
         let mut fetches = stream::iter(needed)
             .map(|(index, hash)| self.fetch(live, donor, index, hash))
             .buffer_unordered(AT_ONCE);
@@ -285,19 +256,19 @@ impl Handle {
     async fn fetch(
         &self,
         live: &Arc<ActiveUpload>,
-        donor: &Donor,
+        donor: &Peer,
         index: u32,
         hash: ChunkHash,
-    ) -> Result<(), FetchError> {
+    ) -> Result<(), PeerError> {
         let mut attempt = 1;
         loop {
             // Fails if the upload was aborted, finished or moved to another node in the meantime.
             self.find(live.upload())?;
             let once =
                 tokio::time::timeout(FETCH_WITHIN, self.fetch_once(live, donor, index, hash));
-            match once.await.unwrap_or(Err(FetchError::Silent)) {
+            match once.await.unwrap_or(Err(PeerError::Silent)) {
                 Ok(()) => return Ok(()),
-                Err(FetchError::Refused(refused)) => return Err(refused.into()),
+                Err(PeerError::Refused(refused)) => return Err(refused.into()),
                 Err(error) if attempt == ATTEMPTS => return Err(error),
                 Err(error) => {
                     debug!(upload = %live.upload(), index, %error, "cannot fetch a chunk");
@@ -311,10 +282,10 @@ impl Handle {
     async fn fetch_once(
         &self,
         live: &Arc<ActiveUpload>,
-        donor: &Donor,
+        donor: &Peer,
         index: u32,
         hash: ChunkHash,
-    ) -> Result<(), FetchError> {
+    ) -> Result<(), PeerError> {
         if live.session().has(index) {
             return Ok(());
         }
@@ -325,18 +296,13 @@ impl Handle {
                 store_chunk(live, index, hash, bytes).await?;
                 Ok(())
             }
-            _ => Err(FetchError::Wrong),
+            _ => Err(PeerError::Wrong),
         }
     }
 
     /// Sends one request. Returns the response and the data that follows it.
-    async fn ask(&self, donor: &Donor, request: Request) -> Result<(Answer, Vec<u8>), FetchError> {
-        let Some(peers) = &self.inner().peers else {
-            return Err(FetchError::Wrong);
-        };
-        let name = peer_name(donor.node, peers.cluster);
-        let connection = peers.pool.connection(&donor.address, &name).await?;
-        let (mut send, mut receive) = connection.open_bi().await?;
+    async fn ask(&self, donor: &Peer, request: Request) -> Result<(Answer, Vec<u8>), PeerError> {
+        let (mut send, mut receive) = donor.open_stream(self.inner()).await?;
         write_frame(&mut send, &request, FRAME_WITHIN).await?;
         drop(send.finish());
         match read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await? {

@@ -32,6 +32,7 @@ pub mod replicate;
 mod digest;
 mod finish;
 pub mod parts;
+mod peer;
 pub mod reconcile;
 mod storage;
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
+use media::checksum::Algorithm;
 use node_base::runtime::spawn;
 use parking_lot::Mutex;
 use protocol::error_code::ErrorCode;
@@ -206,7 +207,7 @@ impl Peer {
             uploads.insert(live.upload(), (Arc::clone(&live), ticket));
             drop(uploads);
 
-            if let Some(algorithm) = open.digest {
+            if let Some(algorithm) = open.digest.as_deref().and_then(Algorithm::from_wire_name) {
                 let task = digest::follow(self.handle.clone(), Arc::clone(&live), algorithm);
                 let task = AbortOnDropHandle::new(spawn(task));
                 self.digests.lock().insert(live.upload(), task);

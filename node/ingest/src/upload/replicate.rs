@@ -17,19 +17,18 @@ use catalog::cluster::node::Role;
 use catalog::upload::resume::{IngestCommand, Mirror, MirrorUpload};
 use futures::{StreamExt, stream};
 use node_base::runtime::{blocking, spawn};
-use protocol::cluster::alpn::peer_name;
 use protocol::cluster::rendezvous;
 use protocol::id::NodeId;
 use protocol::upload::spool::{Answer, Request};
-use protocol::upload::{ChunkHash, Put, Refused};
+use protocol::upload::{ChunkHash, Put};
 use tokio::task::JoinHandle;
 use tracing::{debug, info, warn};
-use transport::DialError;
 use transport::stream::{read_frame, write_frame};
 
 use super::Error;
 use super::active_upload::{ActiveUpload, ChunkListener};
 use super::offline::NO_MAJORITY;
+use super::peer::{Peer, PeerError};
 use super::registry::{Handle, Inner};
 
 /// Timeout for one chunk; waiting longer for a slow node costs more than the replica is worth.
@@ -59,38 +58,11 @@ pub(super) struct Replicator {
 /// The second node of one upload.
 #[derive(Debug, Default)]
 struct State {
-    at: Option<SecondNode>,
+    at: Option<Peer>,
     /// Nodes that failed, with the time of the failure.
     failed: BTreeMap<NodeId, Instant>,
     /// Time at which no second node was available.
     none_at: Option<Instant>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct SecondNode {
-    node: NodeId,
-    address: String,
-}
-
-/// Why a chunk could not be replicated.
-#[derive(Debug, thiserror::Error)]
-enum ReplicationError {
-    #[error(transparent)]
-    Dial(#[from] DialError),
-    #[error(transparent)]
-    Connection(#[from] quinn::ConnectionError),
-    #[error(transparent)]
-    Frame(#[from] transport::stream::Error),
-    #[error(transparent)]
-    Write(#[from] quinn::WriteError),
-    #[error(transparent)]
-    Refused(#[from] Refused),
-    #[error(transparent)]
-    Here(#[from] Error),
-    #[error("the node sent a response that does not match the request")]
-    Wrong,
-    #[error("the node did not respond in time")]
-    Silent,
 }
 
 impl Replicator {
@@ -106,7 +78,7 @@ impl Replicator {
         self: &Arc<Self>,
         inner: &Arc<Inner>,
         live: &Arc<ActiveUpload>,
-    ) -> Option<SecondNode> {
+    ) -> Option<Peer> {
         let mut state = self.state.lock().await;
         if state.at.is_some() {
             return state.at.clone();
@@ -150,7 +122,7 @@ impl Replicator {
     }
 
     /// Marks `second` as failed, so that another node is chosen for the next chunk.
-    async fn give_up(&self, inner: &Arc<Inner>, live: &ActiveUpload, second: &SecondNode) {
+    async fn give_up(&self, inner: &Arc<Inner>, live: &ActiveUpload, second: &Peer) {
         let mut state = self.state.lock().await;
         if state.at.as_ref() != Some(second) {
             return;
@@ -169,7 +141,7 @@ impl Replicator {
         &self,
         inner: &Arc<Inner>,
         live: &Arc<ActiveUpload>,
-        second: &SecondNode,
+        second: &Peer,
         chunks: Vec<(u32, ChunkHash)>,
     ) {
         let mut copies = stream::iter(chunks)
@@ -242,7 +214,7 @@ fn choose(
     handle: &Handle,
     live: &ActiveUpload,
     failed: &BTreeMap<NodeId, Instant>,
-) -> Option<SecondNode> {
+) -> Option<Peer> {
     let inner = handle.inner();
     let me = inner.catalogue.node();
     let statuses = inner.peers.as_ref()?.statuses.borrow().clone();
@@ -267,7 +239,7 @@ fn choose(
                     rendezvous::score(live.upload().as_uuid().as_bytes(), node.id),
                 )
             })
-            .map(|node| SecondNode {
+            .map(|node| Peer {
                 node: node.id,
                 address: node.address.clone(),
             })
@@ -292,23 +264,18 @@ async fn record_mirror(
 async fn push(
     inner: &Inner,
     live: &Arc<ActiveUpload>,
-    second: &SecondNode,
+    second: &Peer,
     index: u32,
     hash: ChunkHash,
-) -> Result<(), ReplicationError> {
-    let Some(peers) = &inner.peers else {
-        return Err(ReplicationError::Wrong);
-    };
+) -> Result<(), PeerError> {
     let shared = Arc::clone(live);
     let mut bytes = Bytes::from(
         blocking(move || shared.folder().read(index))
             .await
             .map_err(Error::from)?,
     );
-    let name = peer_name(second.node, peers.cluster);
     let exchange = async {
-        let connection = peers.pool.connection(&second.address, &name).await?;
-        let (mut send, mut receive) = connection.open_bi().await?;
+        let (mut send, mut receive) = second.open_stream(inner).await?;
         let put = Put {
             upload: live.upload(),
             index,
@@ -330,11 +297,9 @@ async fn push(
         match read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await? {
             Answer::Stored { .. } => Ok(()),
             Answer::Refused(refused) => Err(refused.into()),
-            _ => Err(ReplicationError::Wrong),
+            _ => Err(PeerError::Wrong),
         }
     };
-    match tokio::time::timeout(COPY_WITHIN, exchange).await {
-        Ok(result) => result,
-        Err(_) => Err(ReplicationError::Silent),
-    }
+    let copied = tokio::time::timeout(COPY_WITHIN, exchange).await;
+    copied.unwrap_or(Err(PeerError::Silent))
 }

@@ -21,6 +21,7 @@ use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::listing;
 use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
+use node_storage::blob::reading::read_chunk;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::folded;
 use protocol::time::Timestamp;
@@ -444,8 +445,7 @@ async fn hash(path: &Path, stamp: FileStamp, is_paced: bool) -> Result<BlobHash,
 }
 
 fn chunk(file: &File, layout: Layout, index: u32) -> io::Result<ChunkHash> {
-    let mut bytes = vec![0; layout.length(index) as usize];
-    file.read_exact_at(&mut bytes, layout.offset(index))?;
+    let bytes = read_chunk(file, layout, index)?;
     Ok(ChunkHash::of(layout, index, &bytes))
 }
 

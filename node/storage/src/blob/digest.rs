@@ -17,7 +17,6 @@ use protocol::upload::CHUNK_SIZE;
 use tokio::sync::Semaphore;
 use tracing::warn;
 
-use super::file_hash::FileHasher;
 use super::reading::{Error, Original};
 use super::{Fetcher, Store, transfer};
 
@@ -116,41 +115,9 @@ impl Fetcher {
     }
 }
 
-/// Computes the digest of a file that is about to become an original.
-#[derive(Debug)]
-pub struct Digester {
-    blake3: FileHasher,
-    algorithm: Algorithm,
-    hasher: Hasher,
-}
-
-impl Digester {
-    /// `None` if `algorithm` is unknown.
-    pub fn new(algorithm: &str, size_bytes: u64) -> Option<Self> {
-        let algorithm = Algorithm::from_wire_name(algorithm)?;
-        Some(Self {
-            blake3: FileHasher::new(size_bytes),
-            algorithm,
-            hasher: Hasher::new(algorithm),
-        })
-    }
-
-    pub fn update(&mut self, bytes: &[u8]) {
-        self.blake3.update(bytes);
-        self.hasher.update(bytes);
-    }
-
-    /// Stores the digest under the BLAKE3 hash of the same bytes, so a faulty read can't give an
-    /// original a wrong one. Blocks on the disk.
-    pub fn keep(self, store: &Store) {
-        if let Some((hash, _)) = self.blake3.finish() {
-            store.keep_digest(&hash, self.algorithm, &self.hasher.text());
-        }
-    }
-}
-
 impl Store {
-    fn keep_digest(&self, hash: &BlobHash, algorithm: Algorithm, digest: &str) {
+    /// Stores the digest of bytes that have the BLAKE3 hash `hash`. Blocks on the disk.
+    pub fn keep_digest(&self, hash: &BlobHash, algorithm: Algorithm, digest: &str) {
         // The newline comes first, so that it also ends an incomplete line.
         let line = format!("\n{}", line(hash, algorithm, digest));
         let mut options = File::options();

@@ -29,7 +29,6 @@ pub mod store;
 pub mod transfer;
 pub mod unmerge;
 
-pub use digest::Digester;
 pub use partial::Parts;
 pub use reading::Original;
 pub use server::Server;

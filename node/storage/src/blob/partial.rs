@@ -23,6 +23,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use tracing::debug;
 
+use super::reading::read_chunk;
 use super::transfer::{self, Error, Fetcher, io};
 
 /// Number of unused chunks to keep per original: the next render may need the file's index, or the
@@ -204,12 +205,9 @@ impl Fetcher {
 
         // The chunk may have been evicted since, which leaves a hole.
         blocking(move || {
-            let mut bytes = vec![0; partial.hashes.layout().length(index) as usize];
-            partial.file.read_exact_at(&mut bytes, offset).ok()?;
-            partial
-                .hashes
-                .verify_chunk(index, &bytes)
-                .then(|| bytes.into())
+            let bytes = read_chunk(&partial.file, partial.hashes.layout(), index).ok()?;
+            let is_intact = partial.hashes.verify_chunk(index, &bytes);
+            is_intact.then(|| bytes.into())
         })
         .await
     }
@@ -360,10 +358,9 @@ impl Parts {
         // The whole file may arrive meanwhile, because this node is to keep a copy.
         self.fetcher.await_requested(hash, offset).await;
         let local = blocking(move || {
-            let mut bytes = vec![0; usize::try_from(length).ok()?];
             let stored = || File::open(store.readable(&hash)?).ok();
             let file = File::open(copying).ok().or_else(stored)?;
-            file.read_exact_at(&mut bytes, offset).ok()?;
+            let bytes = read_chunk(&file, layout, index).ok()?;
             verify_local(&bytes)?;
             Some(bytes.into())
         });

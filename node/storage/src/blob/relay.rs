@@ -89,40 +89,31 @@ impl Fetcher {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use catalog::cluster::node::Node;
     use coordinator::raft::Handle;
     use node_base::authority::{Identity, MemoryKey};
     use protocol::cluster::alpn::BLOB;
-    use protocol::cluster::join::Admission;
-    use protocol::format_level::FormatLevel;
     use testkit::cluster::voter;
     use tokio_util::sync::CancellationToken;
-    use transport::{Pool, Router};
 
     use super::*;
-    use crate::bandwidth::Link;
-    use crate::blob::{Server, Store, fixture};
+    use crate::blob::{Store, fixture};
 
-    const SITES: [&str; 3] = ["lyon", "berlin", "berlin"];
     const HOLDER: NodeId = NodeId(1);
     const CHUNKS: u64 = 3;
 
     fn admit(founder: &Identity, node: NodeId) -> Identity {
         let key = MemoryKey::generate().unwrap();
-        let admission = Admission {
-            node,
-            certificate_pem: founder.certify(node, key.public_key()).unwrap(),
-            authority_pem: founder.authority_pem(),
-            authority_key_pem: None,
-            level: FormatLevel::default(),
-        };
+        let admission = founder.admit(node, key.public_key()).unwrap();
         Identity::in_memory(&key, &admission).unwrap()
     }
 
-    /// Starts one node for each of `SITES`. Only the first has the original.
-    async fn start(dir: &std::path::Path, stop: &CancellationToken) -> (BlobHash, Vec<Fetcher>) {
+    /// Starts one node for each of `sites`. Only the first has the original.
+    async fn start(
+        dir: &std::path::Path,
+        sites: [&str; 3],
+        stop: &CancellationToken,
+    ) -> (BlobHash, Vec<Fetcher>) {
         let bytes: Vec<u8> = (0..9_000_000_u32).map(|n| (n % 251) as u8).collect();
         let hash = BlobHash::of(&bytes);
         let identity = Identity::open(&dir.join("tls")).unwrap();
@@ -131,7 +122,7 @@ mod tests {
         let mut fetchers = Vec::new();
         for (number, (endpoint, _)) in (1..).zip(&endpoints) {
             let catalog = Handle::in_memory(NodeId(number));
-            for ((id, site), (_, address)) in (1..).zip(SITES).zip(&endpoints) {
+            for ((id, site), (_, address)) in (1..).zip(sites).zip(&endpoints) {
                 let node = Node {
                     site: site.to_owned(),
                     address: address.clone(),
@@ -144,23 +135,13 @@ mod tests {
             }
 
             let store = Store::open(dir.join(format!("{number}/blobs"))).unwrap();
-            let tls = identity.peer_config(BLOB.names()).unwrap();
-            let pool = Pool::patient(Some(endpoint.clone()), tls).unwrap();
-            let fetcher = Fetcher::new(store, catalog, identity.cluster(), pool, 0).unwrap();
-            let server = Server {
-                fetcher: fetcher.clone(),
-                link: Link::unlimited(),
-                admit: Box::new(|_| Some(NodeId(2))),
-            };
-            let router = Router::default().route(BLOB.names(), Arc::new(server), 8);
-            tokio::spawn(router.run(endpoint.clone(), stop.clone()));
+            let fetcher = fixture::fetcher(store, catalog, &identity, endpoint.clone());
+            fixture::serve(fetcher.clone(), endpoint.clone(), stop.clone());
             fetchers.push(fetcher);
         }
 
-        let (holder, path) = (fetchers[0].store(), dir.join("original"));
-        std::fs::write(&path, bytes).unwrap();
-        drop(holder.adopt(&path, &hash).unwrap());
-        assert!(holder.verify(&hash).unwrap());
+        let holder = fetchers[0].store();
+        assert!(holder.verify(&fixture::adopt(holder, &bytes)).unwrap());
         (hash, fetchers)
     }
 
@@ -173,12 +154,18 @@ mod tests {
 
     #[tokio::test]
     async fn an_original_crosses_the_link_once_for_a_copy_and_a_job_on_another_node() {
-        for is_concurrent in [false, true] {
+        // A node at a third site has no relay, so it asks the holder for every chunk.
+        let cases = [
+            ("berlin", false, 0),
+            ("berlin", true, 0),
+            ("oslo", false, CHUNKS),
+        ];
+        for (site, is_concurrent, direct) in cases {
             let (dir, stop) = (tempfile::tempdir().unwrap(), CancellationToken::new());
-            let (hash, mut berlin) = start(dir.path(), &stop).await;
-            berlin.remove(0);
-            berlin.sort_by_key(|it| !it.is_relay(hash, it.catalog().node()));
-            let (relay, other) = (&berlin[0], &berlin[1]);
+            let (hash, mut nodes) = start(dir.path(), ["lyon", "berlin", site], &stop).await;
+            nodes.remove(0);
+            nodes.sort_by_key(|it| !it.is_relay(hash, it.catalog().node()));
+            let (relay, other) = (&nodes[0], &nodes[1]);
             // This fetches the chunk hashes, which is one request.
             let _parts = relay.parts(hash).await.unwrap().unwrap();
 
@@ -190,9 +177,9 @@ mod tests {
                 drop(copy.await.unwrap());
             }
 
-            assert!(berlin.iter().all(|it| it.store().verify(&hash).unwrap()));
+            assert!(nodes.iter().all(|it| it.store().verify(&hash).unwrap()));
             assert_eq!(requests(relay, hash).await, 1 + CHUNKS);
-            assert_eq!(requests(other, hash).await, 0);
+            assert_eq!(requests(other, hash).await, direct);
             stop.cancel();
         }
     }

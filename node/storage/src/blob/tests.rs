@@ -5,7 +5,6 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -18,11 +17,9 @@ use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::BLOB;
 use protocol::id::{BlobHash, NodeId};
 use tokio_util::sync::CancellationToken;
-use transport::{Pool, Router};
 
 use super::transfer::{Error, Fetcher};
-use super::{Server, Store, fixture};
-use crate::bandwidth::Link;
+use super::{Store, fixture};
 
 const HOLDER: NodeId = NodeId(1);
 const ME: NodeId = NodeId(2);
@@ -48,14 +45,9 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
     drop(holder.adopt(&from, &hash).unwrap());
 
     let (endpoint, address) = fixture::endpoint(&identity, BLOB);
-    let server = Server {
-        fetcher: Fetcher::alone(holder.clone(), raft::Handle::in_memory(HOLDER)),
-        link: Link::unlimited(),
-        admit: Box::new(|_| Some(ME)),
-    };
+    let server = Fetcher::alone(holder.clone(), raft::Handle::in_memory(HOLDER));
     let shutdown = CancellationToken::new();
-    let router = Router::default().route(BLOB.names(), Arc::new(server), 100);
-    let served = tokio::spawn(router.run(endpoint.clone(), shutdown.clone()));
+    let served = fixture::serve(server, endpoint.clone(), shutdown.clone());
 
     let catalog = raft::Handle::in_memory(ME);
     let (video, uploaded) = fixture::upload(1, hash, said.len() as u64, HOLDER);
@@ -72,9 +64,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
     for command in nodes.into_iter().chain(uploaded).chain([copy]) {
         catalog.propose(Caller::Node, command).await.unwrap();
     }
-    let tls = identity.peer_config(BLOB.names()).unwrap();
-    let pool = Pool::patient(Some(endpoint), tls).unwrap();
-    let fetcher = Fetcher::new(mine, catalog, identity.cluster(), pool, 0).unwrap();
+    let fetcher = fixture::fetcher(mine, catalog, &identity, endpoint);
     World {
         dir,
         holder,
@@ -257,9 +247,7 @@ async fn a_damaged_original_without_another_copy_is_never_served_whole() {
     let refused = world.fetcher.ensure(world.hash).await.unwrap_err();
     assert!(refused.to_string().contains("is damaged"), "{refused}");
     // Uploading the file again repairs the original.
-    let again = world.dir.path().join("again");
-    fs::write(&again, &bytes).unwrap();
-    drop(world.fetcher.store().adopt(&again, &world.hash).unwrap());
+    fixture::adopt(world.fetcher.store(), &bytes);
     assert!(world.answer(0..size).await.unwrap() == bytes);
     world.end().await;
 }
@@ -267,9 +255,8 @@ async fn a_damaged_original_without_another_copy_is_never_served_whole() {
 #[tokio::test]
 async fn a_digest_is_computed_once_and_not_given_for_a_copy_that_is_known_to_be_damaged() {
     let world = world(b"not the original", &original()).await;
-    let (store, from) = (world.fetcher.store(), world.dir.path().join("mine.mov"));
-    fs::write(&from, original()).unwrap();
-    drop(store.adopt(&from, &world.hash).unwrap());
+    let store = world.fetcher.store();
+    fixture::adopt(store, &original());
     let stored = world.fetcher.open(world.hash, 9_000_000).await.unwrap();
     let mut md5 = Hasher::new(Algorithm::Md5);
     md5.update(&original());

@@ -223,6 +223,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+    use crate::blob::fixture;
 
     /// A folder for tests in which nothing must be set aside.
     fn nowhere() -> &'static Path {
@@ -233,13 +234,7 @@ mod tests {
     fn originals_unknown_to_a_restored_catalogue_are_moved_aside() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(dir.path().join("blobs")).unwrap();
-        let adopt = |text: &[u8]| {
-            let from = dir.path().join("from");
-            std::fs::write(&from, text).unwrap();
-            let hash = BlobHash::of(text);
-            drop(store.adopt(&from, &hash).unwrap());
-            hash
-        };
+        let adopt = |text: &[u8]| fixture::adopt(&store, text);
         let (held_elsewhere, unknown) = (adopt(b"held elsewhere"), adopt(b"unknown"));
         // The process that added them has ended.
         let store = Store::open(dir.path().join("blobs")).unwrap();
@@ -287,9 +282,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(dir.path().join("blobs")).unwrap();
         let list = FrameList::new("a.####.exr".parse().unwrap());
-        let (from, hash) = (dir.path().join("from"), BlobHash::of(&list.to_bytes()));
-        std::fs::write(&from, list.to_bytes()).unwrap();
-        drop(store.adopt(&from, &hash).unwrap());
+        let hash = fixture::adopt(&store, &list.to_bytes());
         let later = SystemTime::now() + Duration::from_hours(1);
         let unknown = dir.path().join("found");
         let run = || {
@@ -439,13 +432,7 @@ mod tests {
     async fn only_old_unreferenced_blobs_are_removed() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(dir.path().join("blobs")).unwrap();
-        let adopt = |text: &[u8]| {
-            let from = dir.path().join("from");
-            std::fs::write(&from, text).unwrap();
-            let hash = BlobHash::of(text);
-            drop(store.adopt(&from, &hash).unwrap());
-            hash
-        };
+        let adopt = |text: &[u8]| fixture::adopt(&store, text);
         let (named, unnamed) = (adopt(b"named"), adopt(b"unnamed"));
         let grace = Duration::from_mins(1);
         let now = SystemTime::now();

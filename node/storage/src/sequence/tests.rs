@@ -14,12 +14,10 @@ use protocol::sequence::name::Pattern;
 use testkit::commands;
 use testkit::world::video_id;
 use tokio_util::sync::CancellationToken;
-use transport::{Pool, Router};
 
 use super::*;
-use crate::bandwidth::Link;
 use crate::blob::in_place::{InPlace, state};
-use crate::blob::{Server, Store, fixture};
+use crate::blob::{Store, fixture};
 
 const MOUNTER: NodeId = NodeId(1);
 const ME: NodeId = NodeId(2);
@@ -65,23 +63,16 @@ async fn an_in_place_frame_is_read_through_another_node_until_it_changes() {
     let identity = Identity::open(&dir.path().join("tls")).unwrap();
     let store = |name: &str| Store::open(dir.path().join(name).join("blobs")).unwrap();
     let (endpoint, address) = fixture::endpoint(&identity, BLOB);
-    let server = Server {
-        fetcher: Fetcher::alone(store("mounter"), catalog(MOUNTER, &address).await),
-        link: Link::unlimited(),
-        admit: Box::new(|_| Some(ME)),
-    };
-    server.fetcher.store().read_in_place(InPlace {
+    let mounter = Fetcher::alone(store("mounter"), catalog(MOUNTER, &address).await);
+    mounter.store().read_in_place(InPlace {
         folders: [("farm".to_owned(), farm.clone())].into(),
         buckets: [].into(),
-        catalog: server.fetcher.catalog().clone(),
+        catalog: mounter.catalog().clone(),
     });
     let shutdown = CancellationToken::new();
-    let router = Router::default().route(BLOB.names(), Arc::new(server), 100);
-    let served = tokio::spawn(router.run(endpoint.clone(), shutdown.clone()));
-    let pool = Pool::patient(Some(endpoint), identity.peer_config(BLOB.names()).unwrap()).unwrap();
+    let served = fixture::serve(mounter, endpoint.clone(), shutdown.clone());
     let mine = catalog(ME, &address).await;
-    let fetcher = Fetcher::new(store("mine"), mine, identity.cluster(), pool, 0);
-    let reader = Reader::new(fetcher.unwrap());
+    let reader = Reader::new(fixture::fetcher(store("mine"), mine, &identity, endpoint));
 
     let frame = Frame {
         number: 7,

@@ -140,6 +140,11 @@ impl Node {
         self.connect_by(self.address).await
     }
 
+    async fn begin(&self, filename: &str, size_bytes: u64) -> super::Opened {
+        let opened = self.handle.begin(Caller::Node, begin(filename, size_bytes));
+        opened.await.unwrap()
+    }
+
     /// Connects through `address`.
     async fn connect_by(&self, address: SocketAddr) -> Connection {
         let tls = authority::client_config(&self.authority_pem, alpn::UPLOAD.names()).unwrap();
@@ -247,21 +252,13 @@ async fn an_upload_begun_over_http_resumes_over_quic() {
     let (path, hash) = world.file("reel.mov", 3 * CHUNK + 17);
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
     let sent = usize::try_from(CHUNK + 1000).unwrap();
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
-        .await
-        .unwrap();
+    let opened = node.begin("reel.mov", 3 * CHUNK + 17).await;
     let piece = futures::stream::iter([Ok::<_, std::io::Error>(bytes.slice(..sent))]);
     writer::append(&opened.live, &opened.ticket.unwrap(), 0, piece)
         .await
         .unwrap();
     // A different file with the same name and length must not resume the upload.
-    let other = node
-        .handle
-        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
-        .await
-        .unwrap();
+    let other = node.begin("reel.mov", 3 * CHUNK + 17).await;
     let piece = bytes::Bytes::from(vec![7; sent]);
     let piece = futures::stream::iter([Ok::<_, std::io::Error>(piece)]);
     writer::append(&other.live, &other.ticket.unwrap(), 0, piece)
@@ -293,11 +290,7 @@ async fn an_upload_begun_over_quic_resumes_in_order() {
     let node = world.start();
     let (path, hash) = world.file("reel.mov", 3 * CHUNK + 17);
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
-        .await
-        .unwrap();
+    let opened = node.begin("reel.mov", 3 * CHUNK + 17).await;
     let (live, ticket) = (opened.live, opened.ticket.unwrap());
     put_chunks(&live, &ticket, &bytes, [0, 2]).await;
     let opened = node.handle.take_over(live.upload()).await.unwrap();
@@ -398,11 +391,7 @@ async fn chunks_damaged_while_the_node_was_down_are_requested_again() {
     let world = World::new();
     let node = world.start();
     let (path, hash) = world.file("rot.mov", 3 * CHUNK);
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("rot.mov", 3 * CHUNK))
-        .await
-        .unwrap();
+    let opened = node.begin("rot.mov", 3 * CHUNK).await;
     let (live, ticket) = (opened.live, opened.ticket.unwrap());
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
     put_chunks(&live, &ticket, &bytes, [0, 1]).await;
@@ -430,11 +419,7 @@ async fn a_crash_between_adoption_and_registration_is_repaired_at_start() {
     let (path, hash) = world.file("crash.mov", CHUNK + 9);
     let node = world.start();
     // All chunks were received and the file was moved, but the catalogue has not been updated.
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("crash.mov", CHUNK + 9))
-        .await
-        .unwrap();
+    let opened = node.begin("crash.mov", CHUNK + 9).await;
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
     let stream = futures::stream::iter([Ok::<_, std::io::Error>(bytes)]);
     let ticket = opened.ticket.unwrap();
@@ -534,24 +519,9 @@ async fn an_upload_is_registered_even_if_its_client_disconnects_while_opening() 
 async fn spool_and_catalogue_are_reconciled() {
     let world = World::new();
     let node = world.start();
-    let kept = node
-        .handle
-        .begin(Caller::Node, begin("kept.mov", 10))
-        .await
-        .unwrap()
-        .live;
-    let deleted = node
-        .handle
-        .begin(Caller::Node, begin("deleted.mov", 10))
-        .await
-        .unwrap()
-        .live;
-    let wiped = node
-        .handle
-        .begin(Caller::Node, begin("wiped.mov", 10))
-        .await
-        .unwrap()
-        .live;
+    let kept = node.begin("kept.mov", 10).await.live;
+    let deleted = node.begin("deleted.mov", 10).await.live;
+    let wiped = node.begin("wiped.mov", 10).await.live;
     let abort = catalog::Command::AbortUpload {
         upload: deleted.upload(),
     };
@@ -579,13 +549,7 @@ async fn spool_and_catalogue_are_reconciled() {
 async fn an_inactive_upload_expires() {
     let world = World::new();
     let node = world.start();
-    let upload = node
-        .handle
-        .begin(Caller::Node, begin("old.mov", 10))
-        .await
-        .unwrap()
-        .live
-        .upload();
+    let upload = node.begin("old.mov", 10).await.live.upload();
     node.kill().await;
     let log = world
         .dir
@@ -633,17 +597,9 @@ async fn unacceptable_files_are_refused_with_a_reason() {
     assert_eq!(code("..", 1).await, ErrorCode::InvalidName);
     assert_eq!(code(&"名".repeat(400), 1).await, ErrorCode::InvalidName);
     let long = format!("{}.mov", "名".repeat(300));
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin(&long, 1))
-        .await
-        .unwrap();
+    let opened = node.begin(&long, 1).await;
     assert_eq!(opened.live.meta().filename.chars().count(), 255);
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("../../etc/passwd", 1))
-        .await
-        .unwrap();
+    let opened = node.begin("../../etc/passwd", 1).await;
     assert_eq!(opened.live.meta().filename, "passwd");
     assert_eq!(
         world
@@ -658,11 +614,7 @@ async fn unacceptable_files_are_refused_with_a_reason() {
 async fn a_new_writer_replaces_a_stalled_one_and_keeps_its_data() {
     let world = World::new();
     let node = world.start();
-    let opened = node
-        .handle
-        .begin(Caller::Node, begin("tus.mov", CHUNK + 100))
-        .await
-        .unwrap();
+    let opened = node.begin("tus.mov", CHUNK + 100).await;
     let upload = opened.live.upload();
     // A sender that stalls after 1000 bytes.
     let (bytes, stream) = tokio::sync::mpsc::channel(1);
