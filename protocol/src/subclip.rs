@@ -115,10 +115,7 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
         return Err("smart rendering requires an even width and height");
     }
     if is_hevc {
-        return match (video.bit_depth, video.chroma.as_str()) {
-            (8 | 10, "4:2:0" | "4:2:2") => Ok(()),
-            _ => Err("smart rendering requires HEVC in 4:2:0 or 4:2:2, with 8 or 10 bits"),
-        };
+        return check_hevc(video);
     }
 
     if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
@@ -133,6 +130,24 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     }
     if video.rotation != 0 || video.coded != video.display {
         return Err("smart rendering does not support rotated or anamorphic H.264");
+    }
+    Ok(())
+}
+
+fn check_hevc(video: &VideoTrack) -> Result<(), &'static str> {
+    if !matches!(
+        (video.bit_depth, &*video.chroma),
+        (8 | 10, "4:2:0" | "4:2:2")
+    ) {
+        return Err("smart rendering requires HEVC in 4:2:0 or 4:2:2, with 8 or 10 bits");
+    }
+    if video.coded.width.min(video.coded.height) <= 64 {
+        return Err("smart rendering requires HEVC that is larger than 64×64 pixels");
+    }
+    if !video.is_plain_hevc {
+        return Err(
+            "smart rendering requires HEVC that is known to have no dynamic metadata or second layer",
+        );
     }
     Ok(())
 }

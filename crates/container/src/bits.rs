@@ -44,6 +44,22 @@ impl<'a> Bits<'a> {
         Some((1_u32 << zeros) - 1 + self.read(zeros)?)
     }
 
+    /// Like [`Self::unsigned`], but returns `None` if the value is above `max`.
+    pub fn at_most(&mut self, max: u32) -> Option<u32> {
+        self.unsigned().filter(|value| *value <= max)
+    }
+
+    /// Skips `count` Exp-Golomb codes, signed or unsigned.
+    pub fn skip_codes(&mut self, count: u32) -> Option<()> {
+        (0..count).try_for_each(|_| self.unsigned().map(drop))
+    }
+
+    /// The bits that have been read, for editing and [`pack`].
+    pub fn consumed(&self) -> Vec<bool> {
+        let mut again = Self::new(self.bytes);
+        (0..self.at).map_while(|_| again.flag()).collect()
+    }
+
     /// Reads a signed Exp-Golomb code, se(v).
     pub(crate) fn signed(&mut self) -> Option<i64> {
         let code = i64::from(self.unsigned()?);
@@ -53,6 +69,13 @@ impl<'a> Bits<'a> {
             -(code / 2)
         })
     }
+}
+
+/// The unsigned Exp-Golomb code of `value`.
+pub fn exp_golomb(value: u8) -> Vec<bool> {
+    let code = u32::from(value) + 1;
+    let shifts = (0..=2 * code.ilog2()).rev();
+    shifts.map(|shift| code >> shift & 1 == 1).collect()
 }
 
 /// Packs `bits` and a `byte_alignment()` into bytes, with emulation prevention.

@@ -7,6 +7,7 @@ use protocol::media::isobmff::Reader;
 use super::bits::Bits;
 use super::image_metadata::FieldOrder;
 use super::mpeg4::Mpeg4;
+use super::nal::unescape;
 
 /// Counts the displayed frames of one coded stream, buffer by buffer. A pair of fields is one
 /// frame.
@@ -416,21 +417,6 @@ impl H264 {
         };
         Some(slice)
     }
-}
-
-/// At most `limit` bytes of the payload, without emulation prevention (7.3.1).
-pub(super) fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
-    let mut plain = Vec::with_capacity(limit.min(payload.len()));
-    let mut zeros = 0;
-    for byte in payload.iter().take(limit) {
-        if *byte == 3 && zeros >= 2 {
-            zeros = 0;
-            continue;
-        }
-        zeros = if *byte == 0 { zeros + 1 } else { 0 };
-        plain.push(*byte);
-    }
-    plain
 }
 
 /// Skips a scaling list (7.3.2.1.1.1).

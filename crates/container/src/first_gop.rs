@@ -6,8 +6,8 @@
 use std::ops::Range;
 
 use super::bits::Bits;
-use super::coded_frames::{H264, size, unescape, units};
-use super::frame_header::nal_units;
+use super::coded_frames::{H264, size, units};
+use super::nal::{nal_units, sei_messages, unescape};
 
 /// Codecs that are known to flag their keyframes in every container.
 const CODECS: [&str; 8] = [
@@ -143,20 +143,9 @@ impl FrameType {
 /// `recovery_frame_cnt` of the recovery point in an H.264 SEI unit (ITU-T H.264, D.1.8).
 fn recovery_frames(payload: &[u8]) -> Option<u32> {
     const RECOVERY_POINT: usize = 6;
-    let mut rest = &unescape(payload, 4096)[..];
-    loop {
-        let mut number = || {
-            let count = rest.iter().position(|byte| *byte != 0xff)?;
-            let value = count * 255 + usize::from(rest[count]);
-            rest = &rest[count + 1..];
-            Some(value)
-        };
-        let (kind, length) = (number()?, number()?);
-        if kind == RECOVERY_POINT {
-            return Bits::new(rest).unsigned();
-        }
-        rest = rest.get(length..)?;
-    }
+    let bytes = unescape(payload, 4096);
+    let (_, message) = sei_messages(&bytes).find(|(kind, _)| *kind == RECOVERY_POINT)?;
+    Bits::new(message).unsigned()
 }
 
 /// Whether [`FrameType::of`] reads the type of this codec's frames from their headers.

@@ -1,6 +1,7 @@
 //! Pure: reads how a coded frame depends on others from its headers.
 
-use super::coded_frames::{self, Field, Fields, H264, Slice, unescape, units};
+use super::coded_frames::{self, Field, Fields, H264, Slice, units};
+use super::nal::{nal_units, unescape};
 use crate::image_metadata::FieldOrder;
 
 /// The properties of a coded frame or field.
@@ -261,21 +262,6 @@ pub fn times(orders: &[Order]) -> Option<Vec<i64>> {
 fn digest(values: impl IntoIterator<Item = u32>) -> u64 {
     let step = |sum: u64, value| sum.wrapping_mul(65_599).wrapping_add(u64::from(value));
     values.into_iter().fold(0, step)
-}
-
-/// Splits `bytes` into NAL units. The last one can be truncated.
-pub(super) fn nal_units(bytes: &[u8], length_bytes: Option<usize>) -> impl Iterator<Item = &[u8]> {
-    let delimited = length_bytes.is_none().then(|| units(bytes));
-    let mut rest = bytes;
-    let prefixed = std::iter::from_fn(move || {
-        let (length, after) = rest.split_at_checked(length_bytes?)?;
-        let length = length.iter();
-        let length = length.fold(0, |sum, byte| sum << 8 | usize::from(*byte));
-        let unit;
-        (unit, rest) = after.split_at(length.min(after.len()));
-        Some(unit)
-    });
-    delimited.into_iter().flatten().chain(prefixed)
 }
 
 #[cfg(test)]

@@ -397,10 +397,10 @@ fn text(bytes: &[u8]) -> Option<String> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    fn klv(key: &[u8], value: &[u8]) -> Vec<u8> {
+    pub(crate) fn klv(key: &[u8], value: &[u8]) -> Vec<u8> {
         let mut whole = key.to_vec();
         whole.resize(16, 0);
         let length = u32::try_from(value.len()).expect("small");

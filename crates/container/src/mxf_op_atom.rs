@@ -326,13 +326,7 @@ mod tests {
     use protocol::media::FrameRange;
 
     use super::*;
-
-    fn klv(key: &[u8], value: &[u8]) -> Vec<u8> {
-        let mut whole = key.to_vec();
-        whole.resize(16, 0);
-        let length = u32::try_from(value.len()).expect("small");
-        [&whole[..], &[0x84], &length.to_be_bytes(), value].concat()
-    }
+    use crate::mxf::tests::klv;
 
     fn partition(pattern: u8) -> Vec<u8> {
         let mut value = vec![0; 88];

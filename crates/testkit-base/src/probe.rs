@@ -37,6 +37,7 @@ impl ProbeBuilder {
                 held_frames: 0,
                 resolved_colour: None,
                 field_order_source: None,
+                is_plain_hevc: false,
                 random_access: false,
             },
             audio: Vec::new(),

@@ -14,7 +14,11 @@ impl Probe {
         let lacks_fields = level.resolves_field_order() && self.video.field_order_source.is_none();
         let may_have_gamma = self.container == "mov" && self.video.colour.transfer == 0;
         let lacks_gamma = level.records_gamma() && may_have_gamma && self.found.gamma.is_none();
-        is_video && (self.video.resolved_colour.is_none() || lacks_fields || lacks_gamma)
+        let is_hevc = matches!(&*self.video.codec, "h265" | "hevc");
+        let may_be_plain = level.records_plain_hevc() && is_hevc && !self.video.is_plain_hevc;
+
+        let lacks_colour = self.video.resolved_colour.is_none() || lacks_gamma;
+        is_video && (lacks_colour || lacks_fields || may_be_plain)
     }
 
     /// Takes the corrections from `new`, a later probe of the same file, that keep frame numbers and
@@ -23,6 +27,7 @@ impl Probe {
         self.take_colour(new);
         self.take_field_order(new);
         self.take_caption_tracks(new);
+        self.video.is_plain_hevc = new.video.is_plain_hevc;
 
         // Earlier releases took Sony's non-drop-frame timecode for drop-frame, or missed it.
         let is_sony = |timecode: &SourceTimecode| timecode.source == "rtmd";

@@ -55,6 +55,8 @@ rules! {
     has_lut_inputs = 7,
     /// Probes have the gamma of a MOV file.
     records_gamma = 7,
+    /// Probes say whether HEVC can be smart rendered.
+    records_plain_hevc = 7,
     /// Pulls and copied subclips have a reel and the source's metadata, which guests don't get.
     copies_metadata = 7,
     /// A rendered file stores its specification, is shared by equal requests, and is split and

@@ -265,6 +265,7 @@ pub struct Web {
 /// The video track of a source file.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct VideoTrack {
     /// Short name of the codec, such as `h264`, `hevc`, `vp9`, `av1`, `mpeg2`, `prores`, `dnxhd` or
     /// `mjpeg`; `none` for an audio-only file.
@@ -327,6 +328,11 @@ pub struct VideoTrack {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[since(6)]
     pub field_order_source: Option<FieldOrderSource>,
+    /// Whether the stream is HEVC without dynamic metadata, a second layer or an orientation of its
+    /// own. `false` if the file was analysed below format level 7.
+    #[serde(skip)]
+    #[since(7)]
+    pub is_plain_hevc: bool,
 }
 
 /// How stored frames are displayed, in addition to their rotation and pixel aspect ratio. They are
@@ -451,6 +457,7 @@ impl VideoTrack {
             held_frames: 0,
             resolved_colour: None,
             field_order_source: None,
+            is_plain_hevc: false,
         }
     }
 }

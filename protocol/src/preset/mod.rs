@@ -442,6 +442,7 @@ mod tests {
             held_frames: 0,
             resolved_colour: None,
             field_order_source: None,
+            is_plain_hevc: false,
             random_access: false,
         }
     }

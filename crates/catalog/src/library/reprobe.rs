@@ -129,6 +129,7 @@ fn refreshed(old: &Probe, new: Probe) -> Option<Probe> {
     if !old.found.seeking.index.is_empty() {
         probe.found.seeking = new.found.seeking;
     }
+    probe.video.is_plain_hevc = new.video.is_plain_hevc;
     probe.found.gamma = new.found.gamma;
     probe.timecode = new.timecode;
     probe.reel = new.reel;

@@ -87,6 +87,7 @@ impl Catalog {
 fn renders_differently(old: &Probe, new: &Probe) -> bool {
     let without_source = |probe: &Probe| VideoTrack {
         field_order_source: None,
+        is_plain_hevc: false,
         ..probe.video.clone()
     };
     without_source(old) != without_source(new)

@@ -4,6 +4,8 @@ use protocol::media::isobmff::Reader;
 
 use super::{ColourTags, Feature, ImageMetadata, Orientation, codec_colour, vui};
 use crate::error::{OnSkip, damaged};
+use crate::mp4::splice::hevc::Hvcc;
+use crate::nal::{length_bytes, nal_units, sei_messages, unescape};
 
 /// SEI payload types (ITU-T H.264 and H.265, annex D).
 const REGISTERED_DATA: usize = 4;
@@ -39,12 +41,8 @@ impl ImageMetadata {
                 if in_record.is_none() && record.is_some_and(lists_sets) {
                     on_skip(damaged!("the {codec} configuration record is truncated"));
                 }
-                let length = record.and_then(|it| it.get(if is_hevc { 21 } else { 4 }));
-                let units = match length {
-                    Some(byte) => length_prefixed(data, usize::from(byte & 3) + 1),
-                    None => annex_b(data),
-                };
-                for unit in in_record.into_iter().flatten().chain(units) {
+                let units = nal_units(data, record.and_then(|it| length_bytes(codec, it)));
+                for unit in in_record.iter().flatten().map(Vec::as_slice).chain(units) {
                     metadata.add_nal_unit(unit, is_hevc, on_skip);
                 }
             }
@@ -55,6 +53,12 @@ impl ImageMetadata {
             _ => {}
         }
         metadata
+    }
+
+    /// Whether a stream has nothing that frames from another encoder would lack, such as Dolby Vision,
+    /// HDR10+, a second layer or an orientation.
+    pub fn is_plain(&self) -> bool {
+        self.features.is_empty() && self.orientation == Orientation::default()
     }
 
     fn add_nal_unit(&mut self, unit: &[u8], is_hevc: bool, on_skip: OnSkip<'_>) {
@@ -87,11 +91,8 @@ impl ImageMetadata {
     }
 
     fn add_sei(&mut self, escaped: &[u8]) {
-        let is_escape = |at: usize| at >= 2 && escaped[at - 2..=at] == [0, 0, 3];
-        let kept = (0..escaped.len()).filter(|at| !is_escape(*at));
-        let bytes: Vec<u8> = kept.map(|at| escaped[at]).collect();
-        let mut rest = bytes.as_slice();
-        while let Some((kind, payload)) = sei_message(&mut rest) {
+        let bytes = unescape(escaped, usize::MAX);
+        for (kind, payload) in sei_messages(&bytes) {
             let feature = match (kind, payload) {
                 (REGISTERED_DATA, _) if payload.starts_with(&HDR10_PLUS) => Feature::Hdr10Plus,
                 // The arrangement has id 0, is not cancelled, and has a type other than 2D.
@@ -128,53 +129,16 @@ fn display_orientation([a, b, c]: [u8; 3]) -> (Orientation, bool) {
     Orientation::nearest(clockwise, is_horizontal != is_vertical)
 }
 
-/// Takes the type and payload of the next message from `rest`.
-fn sei_message<'a>(rest: &mut &'a [u8]) -> Option<(usize, &'a [u8])> {
-    let mut number = || {
-        let extensions = rest.iter().position(|byte| *byte != 0xff)?;
-        let last = rest[extensions];
-        *rest = &rest[extensions + 1..];
-        Some(extensions * 255 + usize::from(last))
-    };
-    let (kind, size) = (number()?, number()?);
-    Some((kind, rest.split_off(..size)?))
-}
-
 /// The NAL units of an `hvcC` record, or the first SPS of an `avcC` record (ISO/IEC 14496-15).
-fn record_units(record: &[u8], is_hevc: bool) -> Option<Vec<&[u8]>> {
-    let mut reader = Reader::new(record.get(if is_hevc { 22 } else { 5 }..)?);
-    let [arrays] = reader.array::<1>()?;
-    if !is_hevc {
-        let length = reader.u16()?;
-        return Some(vec![reader.take(length.into())?]);
+fn record_units(record: &[u8], is_hevc: bool) -> Option<Vec<Vec<u8>>> {
+    if is_hevc {
+        let hvcc = Hvcc::with_any_lengths(record)?;
+        return Some(hvcc.units(&[]).map(<[u8]>::to_vec).collect());
     }
 
-    let mut units = Vec::new();
-    for _ in 0..arrays {
-        reader.skip(1)?;
-        for _ in 0..reader.u16()? {
-            let length = reader.u16()?;
-            units.push(reader.take(length.into())?);
-        }
-    }
-    Some(units)
-}
-
-fn length_prefixed(mut data: &[u8], length_bytes: usize) -> Vec<&[u8]> {
-    let next = || {
-        let length = data.split_off(..length_bytes)?.iter();
-        let length = length.fold(0, |sum, byte| sum << 8 | usize::from(*byte));
-        data.split_off(..length.min(data.len()))
-    };
-    std::iter::from_fn(next).collect()
-}
-
-fn annex_b(data: &[u8]) -> Vec<&[u8]> {
-    let codes = data.windows(3).enumerate();
-    let codes = codes.filter_map(|(at, bytes)| (bytes == [0, 0, 1]).then_some(at));
-    let bounds: Vec<usize> = codes.chain([data.len()]).collect();
-    let units = bounds.windows(2).map(|pair| &data[pair[0] + 3..pair[1]]);
-    units.collect()
+    let mut reader = Reader::new(record.get(6..)?);
+    let length = reader.u16()?;
+    Some(vec![reader.take(length.into())?.to_vec()])
 }
 
 #[cfg(test)]

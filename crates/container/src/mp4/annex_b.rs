@@ -7,7 +7,8 @@ use protocol::media::probe::VideoTrack;
 
 use super::write::Body;
 use crate::bits::Bits;
-use crate::coded_frames::{unescape, units};
+use crate::coded_frames::units;
+use crate::nal::unescape;
 
 /// The ranges of the NAL units in `frame`, without the zeros that can follow each.
 pub fn nal_units(frame: &[u8]) -> impl Iterator<Item = Range<usize>> {
@@ -212,8 +213,9 @@ fn hevc_record(
     Some(record.into_bytes())
 }
 
-fn put_sets(record: &mut Body, sets: &[&[u8]]) -> Option<()> {
-    for set in sets {
+/// Appends each of the parameter `sets` with its length.
+pub(super) fn put_sets(record: &mut Body, sets: &[impl AsRef<[u8]>]) -> Option<()> {
+    for set in sets.iter().map(AsRef::as_ref) {
         record.u16(u16::try_from(set.len()).ok()?).bytes(set);
     }
     Some(())

@@ -4,6 +4,7 @@ use super::demux_patch::usual_code;
 use super::movie::{Edit, Movie, Track};
 use super::samples::Sample;
 use crate::first_gop::FrameType;
+use crate::nal;
 
 /// Number of samples after a keyframe that can be its leading frames. H.264 reorders at most 16.
 const REORDERED_MAX: usize = 64;
@@ -29,12 +30,8 @@ pub fn start(video: &Track<'_>, read: impl FnOnce(&Sample) -> Option<Vec<u8>>) -
 
 /// The type of a sample of `video` by its headers; a keyframe if they don't say.
 pub fn frame_type(video: &Track<'_>, sample: &[u8]) -> FrameType {
-    // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1 and 8.3.3.1.
-    let length_bytes = |record, position: usize| {
-        let byte = video.box_of_entry(record)?.get(position)?;
-        Some(usize::from(byte & 3) + 1)
-    };
-    let length_bytes = length_bytes(*b"avcC", 4).or_else(|| length_bytes(*b"hvcC", 21));
+    let length_bytes = |codec, record| nal::length_bytes(codec, video.box_of_entry(record)?);
+    let length_bytes = length_bytes("h264", *b"avcC").or_else(|| length_bytes("hevc", *b"hvcC"));
     FrameType::of(codec(video), sample, length_bytes, true)
 }
 

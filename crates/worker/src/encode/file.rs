@@ -34,8 +34,8 @@ const CBR_THREADS_MAX: u16 = 8;
 const CBR_OPTIONS: &str = "rc-lookahead=10:qpmax=30";
 /// The encoder of a [`Head::Hevc`]. Not every build of GStreamer has it.
 pub(crate) const X265: &str = "x265enc";
-/// Its constant quantiser, which is visually lossless.
-const X265_QUANTISER: u32 = 12;
+/// A constant quantiser that is visually lossless, and rises only where the VBV requires it.
+const X265_QUALITY: &str = "crf=11:qcomp=1:aq-mode=0:cutree=0";
 /// With more frame threads, x265 can hang. Without B-frames, a decoder has output all frames before the
 /// copied keyframe can make it discard any. At this quantiser, a better search only saves a few bits.
 const X265_OPTIONS: &str = "frame-threads=1:bframes=0:rc-lookahead=0:open-gop=0:repeat-headers=1:\
@@ -74,12 +74,17 @@ pub(crate) enum Head {
     /// The id of the parameter sets.
     H264 { sps_id: u32 },
     /// HEVC instead of H.264.
-    Hevc {
-        /// The size of the smallest coding block. Larger ones are faster.
-        block_size: u32,
-        /// The source's alternative transfer characteristics.
-        preferred_transfer: Option<u16>,
-    },
+    Hevc(HevcHead),
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct HevcHead {
+    /// The size of the smallest coding block. Larger ones are faster.
+    pub(crate) block_size: u32,
+    /// The maximum bit rate and buffer size of the VBV, from which x265 derives the tier and level.
+    pub(crate) max_kbps: u32,
+    /// The source's alternative transfer characteristics.
+    pub(crate) preferred_transfer: Option<u16>,
 }
 
 /// An encoded frame.
@@ -115,7 +120,7 @@ impl FileEncoder<'_> {
     /// The name of the codec in a probe result.
     pub(crate) fn family(&self) -> &'static str {
         match self.source_rate.and_then(|rate| rate.head) {
-            Some(Head::Hevc { .. }) => "hevc",
+            Some(Head::Hevc(_)) => "hevc",
             _ => self.codec.family(),
         }
     }
@@ -208,10 +213,7 @@ impl FileEncoder<'_> {
         }
 
         let sps_id = match rate.head {
-            Some(Head::Hevc {
-                block_size,
-                preferred_transfer,
-            }) => return self.x265(block_size, preferred_transfer),
+            Some(Head::Hevc(head)) => return self.x265(head),
             Some(Head::H264 { sps_id }) => Some(format!("sps-id={sps_id}")),
             None => None,
         };
@@ -234,18 +236,19 @@ impl FileEncoder<'_> {
         ]
     }
 
-    fn x265(&self, block_size: u32, preferred_transfer: Option<u16>) -> Pipeline {
+    fn x265(&self, head: HevcHead) -> Pipeline {
         let (rate, threads) = (self.video.frame_rate, self.threads.clamp(1, THREADS_MAX));
         let (num, den) = (rate.num(), rate.den());
-        let transfer = preferred_transfer.map_or(-1, i32::from);
+        let (block_size, kbps) = (head.block_size, head.max_kbps);
+        let transfer = head.preferred_transfer.map_or(-1, i32::from);
         let options = format!(
-            "{X265_OPTIONS}:pools={threads}:fps={num}/{den}:min-cu-size={block_size}:atc-sei={transfer}"
+            "{X265_OPTIONS}:{X265_QUALITY}:vbv-maxrate={kbps}:vbv-bufsize={kbps}:\
+             pools={threads}:fps={num}/{den}:min-cu-size={block_size}:atc-sei={transfer}"
         );
 
         // With a keyframe interval of 1, x265 would choose an intra profile, which few decoders have.
         let x265 = element(X265)
             .set("speed-preset", "ultrafast")
-            .set("qp", X265_QUANTISER)
             .set("key-int-max", self.gop_frames().max(2))
             .set("log-level", "error")
             .set("option-string", options);

@@ -2,13 +2,14 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use container::first_gop::FrameType;
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::VideoCodec;
 use protocol::worker::Encoder;
 
 use crate::base::pipeline::{internal, on_buffer, segment_at};
-use crate::source::sample_reader::{has_idr, nal_length_bytes};
+use crate::source::sample_reader::nal_length_bytes;
 
 /// Requests an IDR frame from the encoder at the start of each GOP. `gop` returns the number of the
 /// GOP at a time in nanoseconds.
@@ -44,7 +45,9 @@ pub(crate) fn is_sync_sample(sample: &gst::Sample, codec: VideoCodec) -> bool {
         VideoCodec::H264 => {
             let length_bytes = sample.caps().and_then(nal_length_bytes).unwrap_or(4);
             let data = buffer.map_readable();
-            data.is_ok_and(|data| has_idr(&data, length_bytes))
+            data.is_ok_and(|data| {
+                FrameType::of("h264", &data, Some(length_bytes), false) == FrameType::Closed
+            })
         }
         VideoCodec::Av1 => !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT),
     })

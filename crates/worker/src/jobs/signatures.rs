@@ -27,7 +27,7 @@ pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     let count = samples.len();
     let reader: Arc<Mutex<Option<Reader>>> = Arc::default();
     let in_sink = Arc::clone(&reader);
-    decode_each(&parameter_sets(input)?, samples, move |sample| {
+    decode_each("h264", &parameter_sets(input)?, samples, move |sample| {
         let mut reader = in_sink.lock();
         read(&mut reader, sample)
     })?;

@@ -11,12 +11,12 @@ use std::sync::atomic::Ordering;
 use container::Error;
 use container::first_gop::{FrameType, is_lost};
 use container::frame_header::Parser;
-use container::matroska;
 use container::mp4::movie::Track;
 use container::mp4::random_access::{FrameIndex, RankedSample};
 use container::mp4::samples::{Presentation, Runs};
 use container::mp4::{annex_b, palette};
 use container::seek::ts;
+use container::{matroska, nal};
 use protocol::failure::Failure;
 use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::{FrameRange, FrameRate};
@@ -431,43 +431,6 @@ impl SampleFeed {
 /// Size of the length in front of each NAL unit; `None` if `caps` are not those of H.264 or H.265 in a
 /// container.
 pub(crate) fn nal_length_bytes(caps: &gst::CapsRef) -> Option<usize> {
-    let structure = caps.structure(0)?;
-    // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1 and 8.3.3.1.
-    let position = match structure.name().as_str() {
-        "video/x-h264" => 4,
-        "video/x-h265" => 21,
-        _ => return None,
-    };
-    let byte = *codec_data(caps)?.get(position)?;
-    Some(usize::from(byte & 3) + 1)
-}
-
-/// Whether a sample contains an IDR slice (ITU-T H.264, 7.4.1). Each NAL unit has a length prefix
-/// of `length_bytes` bytes.
-pub(crate) fn has_idr(mut sample: &[u8], length_bytes: usize) -> bool {
-    while let Some((length, rest)) = sample.split_at_checked(length_bytes) {
-        let length = length
-            .iter()
-            .fold(0_usize, |sum, byte| sum << 8 | usize::from(*byte));
-        if rest.first().is_some_and(|head| head & 0x1f == 5) {
-            return true;
-        }
-        sample = rest.get(length..).unwrap_or_default();
-    }
-    false
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_idr_slice_is_found_after_other_nal_units() {
-        let sei_and = |kind: u8| [0, 0, 0, 2, 6, 9, 0, 0, 0, 3, 0x60 | kind, 1, 2];
-        assert!(has_idr(&sei_and(5), 4));
-        assert!(!has_idr(&sei_and(1), 4));
-        assert!(!has_idr(&[0xff, 0xff, 0xff, 0xff, 1], 4));
-        assert!(!has_idr(&[], 4));
-        assert!(has_idr(&[1, 0x65], 1));
-    }
+    let codec = VideoCodec::of(caps).filter(|codec| matches!(codec.name, "h264" | "hevc"))?;
+    nal::length_bytes(codec.name, &codec_data(caps)?)
 }

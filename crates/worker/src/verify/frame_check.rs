@@ -84,9 +84,13 @@ impl FrameCheck {
             let keyframe = keyframe_at(track, ticks(at_ns), output)?;
             let keyframe = vec![(keyframe, 0)];
             let decoded = if track.codec.starts_with("av01") {
-                decode_av1(keyframe)?
+                decode("av1", &[], keyframe)?
             } else {
-                decode(&parameter_sets(&output.path(&track.init))?, keyframe)?
+                decode(
+                    "h264",
+                    &parameter_sets(&output.path(&track.init))?,
+                    keyframe,
+                )?
             };
             let [decoded] = decoded.as_slice() else {
                 return Err(mismatch(track, "has a keyframe that cannot be decoded"));
@@ -144,78 +148,54 @@ fn keyframe_at(track: &Track, ticks: u64, output: &Output) -> Result<Vec<u8>, Fa
     Err(internal("a GOP was not written"))
 }
 
-/// Decodes H.264 `samples`, given with their timestamps in decoding order, and returns fingerprints
-/// in presentation order. `avcc` is their `avcC` record.
+/// Decodes `samples` of `codec`, given with their timestamps in decoding order, and returns fingerprints
+/// in presentation order. `record` is their `avcC` or `hvcC` record. AV1 samples don't need one.
 pub(crate) fn decode(
-    avcc: &[u8],
+    codec: &str,
+    record: &[u8],
     samples: Vec<(Vec<u8>, u64)>,
-) -> Result<Vec<Fingerprint>, Failure> {
-    fingerprints(|take| decode_each(avcc, samples, take))
-}
-
-/// Like [`decode`], for HEVC. Frame threads could lose a frame after an open GOP; see `decoders`.
-pub(crate) fn decode_hevc(
-    hvcc: &[u8],
-    samples: Vec<(Vec<u8>, u64)>,
-) -> Result<Vec<Fingerprint>, Failure> {
-    let caps = gst::Caps::builder("video/x-h265")
-        .field("stream-format", "hvc1")
-        .field("alignment", "au")
-        .field("codec_data", gst::Buffer::from_slice(hvcc.to_vec()))
-        .build();
-    let codec = VideoCodec::named("hevc").ok_or_else(|| internal("no decoder for HEVC"))?;
-    let decoder = chain![
-        codec.parser,
-        for_codec(codec, 2).set("thread-type", "slice")
-    ];
-    fingerprints(|take| coded_samples::decode_each(&decoder, &caps, samples, take))
-}
-
-/// Like [`decode`], for AV1 samples that start with a sequence header.
-pub(crate) fn decode_av1(samples: Vec<(Vec<u8>, u64)>) -> Result<Vec<Fingerprint>, Failure> {
-    let caps = gst::Caps::builder("video/x-av1")
-        .field("stream-format", "obu-stream")
-        .field("alignment", "tu")
-        .build();
-    let codec = VideoCodec::named("av1").ok_or_else(|| internal("no decoder for AV1"))?;
-    fingerprints(|take| coded_samples::decode_each(&with_parser(codec, 2), &caps, samples, take))
-}
-
-/// Receives each decoded frame, and returns `None` if it cannot be read.
-type Take = Box<dyn FnMut(&gst::Sample) -> Option<()> + Send>;
-
-/// Fingerprints of the frames that `decode` outputs, in presentation order.
-fn fingerprints(
-    decode: impl FnOnce(Take) -> Result<(), Failure>,
 ) -> Result<Vec<Fingerprint>, Failure> {
     let fingerprints = Arc::new(Mutex::new(Vec::new()));
     let collected = Arc::clone(&fingerprints);
-    decode(Box::new(move |sample| {
+    decode_each(codec, record, samples, move |sample| {
         let fingerprint = Fingerprint::of_sample(sample)?;
-        let mut collected = collected.lock();
-        collected.push((sample_time(sample), fingerprint));
+        collected.lock().push((sample_time(sample), fingerprint));
         Some(())
-    }))?;
+    })?;
+
     let mut fingerprints = fingerprints.lock();
     fingerprints.sort_by_key(|(at, _)| *at);
-    Ok(fingerprints
-        .drain(..)
-        .map(|(_, fingerprint)| fingerprint)
-        .collect())
+    Ok(fingerprints.drain(..).map(|(_, it)| it).collect())
 }
 
 /// Like [`decode`], but passes each frame to `take`, which returns `None` if it cannot read the
 /// frame.
 pub(crate) fn decode_each(
-    avcc: &[u8],
+    codec: &str,
+    record: &[u8],
     samples: Vec<(Vec<u8>, u64)>,
     take: impl FnMut(&gst::Sample) -> Option<()> + Send + 'static,
 ) -> Result<(), Failure> {
-    let caps = gst::Caps::builder("video/x-h264")
-        .field("stream-format", "avc")
-        .field("alignment", "au")
-        .field("codec_data", gst::Buffer::from_slice(avcc.to_vec()))
+    let codec = VideoCodec::named(codec).ok_or_else(|| internal("the codec has no decoder"))?;
+    let (media_type, format, alignment) = match codec.name {
+        "av1" => ("video/x-av1", "obu-stream", "tu"),
+        "hevc" => ("video/x-h265", "hvc1", "au"),
+        _ => ("video/x-h264", "avc", "au"),
+    };
+    let record = (!record.is_empty()).then(|| gst::Buffer::from_slice(record.to_vec()));
+    let caps = gst::Caps::builder(media_type)
+        .field("stream-format", format)
+        .field("alignment", alignment)
+        .field_if_some("codec_data", record)
         .build();
-    let codec = VideoCodec::named("h264").ok_or_else(|| internal("no decoder for H.264"))?;
-    coded_samples::decode_each(&with_parser(codec, 2), &caps, samples, take)
+
+    let decoder = match codec.name {
+        // Frame threads could lose a frame after an open GOP; see `decoders`.
+        "hevc" => chain![
+            codec.parser,
+            for_codec(codec, 2).set("thread-type", "slice")
+        ],
+        _ => with_parser(codec, 2),
+    };
+    coded_samples::decode_each(&decoder, &caps, samples, take)
 }

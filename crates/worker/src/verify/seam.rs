@@ -91,11 +91,7 @@ fn decode(
     let record = record.ok_or_else(|| internal("the video track has no parameter sets"))?;
     let coded = samples.map(|sample| read(&sample, file));
     let coded = coded.collect::<Result<_, _>>()?;
-
-    match lead_in::codec(video) {
-        "hevc" => frame_check::decode_hevc(record, coded),
-        _ => frame_check::decode(record, coded),
-    }
+    frame_check::decode(lead_in::codec(video), record, coded)
 }
 
 /// Reads the data of a sample, and returns it with a timestamp for sorting.

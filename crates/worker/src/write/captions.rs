@@ -12,6 +12,8 @@
 
 use std::collections::BTreeSet;
 
+use container::nal::{nal_units, sei_messages, unescape};
+
 /// NAL unit type of supplemental enhancement information (SEI).
 const SEI: u8 = 6;
 /// SEI payload type "user data registered by ITU-T recommendation T.35".
@@ -40,14 +42,11 @@ pub(crate) struct Captions {
 
 impl Captions {
     /// Scans a sample for captions. Each NAL unit must have a four-byte length prefix.
-    pub(crate) fn scan(&mut self, mut sample: &[u8]) {
-        while let Some((length, rest)) = sample.split_first_chunk::<4>() {
-            let length = usize::try_from(u32::from_be_bytes(*length)).unwrap_or(usize::MAX);
-            let unit = rest.get(..length).unwrap_or(rest);
-            if unit.first().is_some_and(|head| head & 0x1f == SEI) {
-                self.scan_sei(&without_emulation_prevention(&unit[1..]));
+    pub(crate) fn scan(&mut self, sample: &[u8]) {
+        for (head, payload) in nal_units(sample, Some(4)).filter_map(<[u8]>::split_first) {
+            if head & 0x1f == SEI {
+                self.scan_sei(&unescape(payload, usize::MAX));
             }
-            sample = rest.get(length..).unwrap_or_default();
         }
     }
 
@@ -62,11 +61,8 @@ impl Captions {
         channels.map(|number| format!("CC{number}")).collect()
     }
 
-    fn scan_sei(&mut self, mut messages: &[u8]) {
-        while let Some((kind, rest)) = sei_number(messages)
-            && let Some((size, rest)) = sei_number(rest)
-            && let Some((payload, rest)) = rest.split_at_checked(size)
-        {
+    fn scan_sei(&mut self, messages: &[u8]) {
+        for (kind, payload) in sei_messages(messages) {
             if kind == USER_DATA_T35
                 && let Some([flags, _, data @ ..]) = payload.strip_prefix(&ATSC_CAPTIONS)
             {
@@ -75,7 +71,6 @@ impl Captions {
                     self.scan_triplet(*triplet);
                 }
             }
-            messages = rest;
         }
     }
 
@@ -135,29 +130,6 @@ pub(crate) fn insert(sample: &[u8], cc_data: &[u8]) -> Vec<u8> {
     }
     result.extend(rest);
     result
-}
-
-/// Reads an SEI payload type or size: the sum of any number of 255 bytes and one final smaller
-/// byte.
-fn sei_number(bytes: &[u8]) -> Option<(usize, &[u8])> {
-    let full = bytes.iter().take_while(|byte| **byte == 255).count();
-    let last = usize::from(*bytes.get(full)?);
-    Some((full * 255 + last, &bytes[full + 1..]))
-}
-
-/// The payload of a NAL unit without its emulation prevention bytes (H.264, 7.4.1).
-fn without_emulation_prevention(unit: &[u8]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(unit.len());
-    let mut zeros = 0;
-    for &byte in unit {
-        if zeros >= 2 && byte == 3 {
-            zeros = 0;
-            continue;
-        }
-        zeros = if byte == 0 { zeros + 1 } else { 0 };
-        bytes.push(byte);
-    }
-    bytes
 }
 
 #[cfg(test)]
@@ -248,7 +220,7 @@ mod tests {
     #[test]
     fn emulation_prevention_bytes_are_removed() {
         assert_eq!(
-            without_emulation_prevention(&[1, 0, 0, 3, 1, 0, 0, 3, 0, 3]),
+            unescape(&[1, 0, 0, 3, 1, 0, 0, 3, 0, 3], usize::MAX),
             [1, 0, 0, 1, 0, 0, 0, 3]
         );
     }

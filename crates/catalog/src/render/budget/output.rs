@@ -207,8 +207,7 @@ impl<'a> Output<'a> {
         match mode {
             CopyMode::Gops if is_one_file => Self::Pull,
             CopyMode::Gops | CopyMode::Instant => Self::Copy { is_smart: false },
-            // HEVC becomes ProRes if it has dynamic metadata, or if the node has no x265.
-            CopyMode::Original if starts_gop || can_copy && probe.video.codec == "h264" => copy,
+            CopyMode::Original if can_copy => copy,
             CopyMode::Original => Self::master(source),
             CopyMode::Smart if can_copy && !is_newly_copied(probe) => copy,
             CopyMode::Smart => Self::H264 { has_audio: true },

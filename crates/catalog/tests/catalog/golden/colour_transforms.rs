@@ -55,6 +55,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let mut with_gamma = super::video();
     if let Some(probe) = &mut with_gamma.probe {
         probe.found.gamma = Some(157_286);
+        probe.video.is_plain_hevc = true;
     }
     let [first, last] = ["-0.073", "1.095"].map(|level| level.parse().expect("valid"));
     let lut = Lut {

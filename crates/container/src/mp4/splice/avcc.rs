@@ -4,7 +4,9 @@ use protocol::media::isobmff::Reader;
 
 use crate::bits::Bits;
 use crate::error::{Error, damaged, too_large, unsupported};
+use crate::mp4::annex_b::put_sets;
 use crate::mp4::movie::truncated;
+use crate::mp4::write::Body;
 
 /// An `avcC` box.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,9 +37,9 @@ impl Avcc {
         let mut reader = Reader::new(bytes);
         let [_version, head @ ..] = reader.array::<4>()?;
         let [length, count] = reader.array::<2>()?;
-        let sps = sets(&mut reader, count & 0x1f)?;
+        let sps = read_sets(&mut reader, (count & 0x1f).into())?;
         let [count] = reader.array::<1>()?;
-        let pps = sets(&mut reader, count)?;
+        let pps = read_sets(&mut reader, count.into())?;
         Some(Self {
             head,
             length: length & 3,
@@ -71,18 +73,13 @@ impl Avcc {
             ));
         }
         let [profile, constraints, level] = self.head;
-        let mut bytes = vec![1, profile.max(other.head[0]), constraints];
-        bytes.push(level.max(other.head[2]));
-        bytes.push(0xfc | self.length);
-        let mut put = |mark: u8, one: &[Vec<u8>], two: &[Vec<u8>], most: usize| {
-            let count = one.len() + two.len();
-            let count = u8::try_from(count).ok().filter(|_| count <= most)?;
-            bytes.push(mark | count);
-            for set in one.iter().chain(two) {
-                bytes.extend_from_slice(&u16::try_from(set.len()).ok()?.to_be_bytes());
-                bytes.extend_from_slice(set);
-            }
-            Some(())
+        let mut body = Body::default();
+        body.bytes(&[1, profile.max(other.head[0]), constraints]);
+        body.u8(level.max(other.head[2])).u8(0xfc | self.length);
+        let mut put = |mark: u8, one: &[Vec<u8>], two: &[Vec<u8>], most: u8| {
+            let sets = [one, two].concat();
+            let count = u8::try_from(sets.len()).ok().filter(|it| *it <= most)?;
+            put_sets(body.u8(mark | count), &sets)
         };
         let too_many = || too_large!("the parameter sets don't fit into one `avcC` box");
         put(0xe0, &self.sps, &other.sps, 31).ok_or_else(too_many)?;
@@ -92,13 +89,13 @@ impl Avcc {
         } else {
             &self.rest
         };
-        bytes.extend_from_slice(rest);
-        Ok(bytes)
+        body.bytes(rest);
+        Ok(body.into_bytes())
     }
 }
 
 /// Reads `count` length-prefixed parameter sets.
-fn sets(reader: &mut Reader<'_>, count: u8) -> Option<Vec<Vec<u8>>> {
+pub(super) fn read_sets(reader: &mut Reader<'_>, count: u16) -> Option<Vec<Vec<u8>>> {
     (0..count)
         .map(|_| {
             let size = reader.u16()?;

@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
 
-use crate::bits::{Bits, pack};
-use crate::coded_frames::unescape;
-use crate::frame_header::nal_units;
-use crate::image_metadata::vui::{hevc_appearance, skip_to_hevc_vui};
+use super::avcc::read_sets;
+use crate::bits::{Bits, exp_golomb, pack};
+use crate::hevc_sps::Sps;
+use crate::image_metadata::vui::hevc_appearance;
+use crate::mp4::annex_b::put_sets;
 use crate::mp4::write::Body;
+use crate::nal::{nal_units, unescape};
 
 /// The id of the encoder's parameter sets, which x265 numbers 0. Its Exp-Golomb code is one byte longer,
 /// so the rest of a slice header keeps its alignment, and needs no parsing.
 const ID: u8 = 15;
-const ID_CODE: [bool; 9] = [false, false, false, false, true, false, false, false, false];
 
 /// The types of NAL units (table 7-1).
 const BLA_W_LP: u8 = 16;
@@ -24,6 +25,9 @@ const CRA: u8 = 21;
 const VPS: u8 = 32;
 const SPS: u8 = 33;
 const PPS: u8 = 34;
+
+/// `general_tier_flag`, in the second byte of an `hvcC` box.
+const HIGH_TIER: u8 = 0x20;
 
 /// An `hvcC` box (ISO/IEC 14496-15, 8.3.3.1).
 #[derive(Debug, Clone)]
@@ -35,19 +39,21 @@ pub struct Hvcc {
 
 impl Hvcc {
     pub fn parse(bytes: &[u8]) -> Option<Self> {
+        Self::with_any_lengths(bytes).filter(|hvcc| hvcc.head[21] & 3 == 3)
+    }
+
+    /// Like [`Self::parse`], for a caller that reads only the record's own NAL units.
+    pub(crate) fn with_any_lengths(bytes: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let [head @ .., count] = reader.array::<23>()?;
 
         let mut arrays = BTreeMap::new();
         for _ in 0..count {
-            let [byte] = reader.array()?;
+            let ([byte], count) = (reader.array()?, reader.u16()?);
             let (_, units) = arrays.entry(byte & 63).or_insert((byte, Vec::new()));
-            for _ in 0..reader.u16()? {
-                let size = reader.u16()?;
-                units.push(reader.take(size.into())?.to_vec());
-            }
+            units.extend(read_sets(&mut reader, count)?);
         }
-        (head[21] & 3 == 3).then_some(Self { head, arrays })
+        Some(Self { head, arrays })
     }
 
     pub fn to_bytes(&self) -> Option<Vec<u8>> {
@@ -56,11 +62,27 @@ impl Hvcc {
         body.u8(self.arrays.len().try_into().ok()?);
         for (byte, units) in self.arrays.values() {
             body.u8(*byte).u16(units.len().try_into().ok()?);
-            for unit in units {
-                body.u16(unit.len().try_into().ok()?).bytes(unit);
-            }
+            put_sets(&mut body, units)?;
         }
         Some(body.into_bytes())
+    }
+
+    /// The level times 30.
+    const fn level(&self) -> u8 {
+        self.head[12]
+    }
+
+    /// The limit of the bit rate in kbit/s, and of the CPB size in kbit, in the High tier of this level
+    /// (table A.9). Up to level 4 that is too low for visually lossless frames, so 4.1 applies.
+    pub const fn high_tier_kbps(&self) -> u32 {
+        match self.level() {
+            ..=123 => 50_000,
+            124..=150 => 100_000,
+            151..=153 => 160_000,
+            154..=180 => 240_000,
+            181..=183 => 480_000,
+            _ => 800_000,
+        }
     }
 
     /// Changes the ids in the encoder's record, for its [`renumbered`] frames.
@@ -77,7 +99,7 @@ impl Hvcc {
             let mut bits = bits_of(unit)?;
             for at in positions {
                 bits.get(*at).filter(|is_zero| **is_zero)?;
-                bits.splice(at..=at, ID_CODE);
+                bits.splice(at..=at, exp_golomb(ID));
             }
             if kind(unit) != PPS {
                 bits.get_mut(16..20)?.fill(true);
@@ -104,7 +126,7 @@ impl Hvcc {
     /// decoder can keep its buffers. `None` if they are too small for it.
     pub fn block_size(&self, keyframe: &[u8]) -> Option<u32> {
         let sps = unescape(self.sps(keyframe)?.get(2..)?, usize::MAX);
-        let [width, height] = skip_to_hevc_vui(&mut Bits::new(&sps))?;
+        let [width, height] = Sps::read(&mut Bits::new(&sps))?.size;
         (width.min(height) > 64).then(|| 1 << (width | height).trailing_zeros().clamp(3, 5))
     }
 
@@ -130,8 +152,9 @@ impl Hvcc {
             units.push(unit);
         }
 
-        // The level covers both parts. The segmentation and the parallelism become unspecified.
-        self.head[12] = self.head[12].max(head.head[12]);
+        // The tier and level cover both parts. The segmentation and the parallelism become unspecified.
+        self.head[1] |= head.head[1] & HIGH_TIER;
+        self.head[12] = self.level().max(head.level());
         self.head[13..16].copy_from_slice(&[0xf0, 0, 0xfc]);
         Some(self)
     }
@@ -141,7 +164,7 @@ impl Hvcc {
     }
 
     /// The NAL units of `keyframe`, and then those of the record.
-    fn units<'a>(&'a self, keyframe: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
+    pub fn units<'a>(&'a self, keyframe: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
         let own = self.arrays.values().flat_map(|(_, units)| units);
         nal_units(keyframe, Some(4)).chain(own.map(Vec::as_slice))
     }

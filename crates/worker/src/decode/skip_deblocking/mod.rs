@@ -3,8 +3,7 @@
 //! No other frame is predicted from them, and downscaling to half the size hides their block edges.
 //! libav has an option for this, but its GStreamer element doesn't, so the stream is rewritten.
 
-mod bits;
-mod parameter_sets;
+mod pps;
 mod rewrite;
 #[cfg(test)]
 mod tests;

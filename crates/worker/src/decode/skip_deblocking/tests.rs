@@ -1,5 +1,6 @@
 //! Tests the rewritten streams with x265 and the real decoder.
 
+use container::mp4::splice::hevc::Hvcc;
 use testkit_base::probe::ProbeBuilder;
 
 use super::*;
@@ -76,8 +77,7 @@ fn only_non_reference_frames_change_and_only_slightly() {
 fn damaged_headers_cause_no_panic() {
     let samples = samples("weightb=1", element("identity"));
     let caps = samples[0].caps().unwrap();
-    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
-    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let hvcc = codec_data(caps).unwrap();
     let mut rewriter = rewriter_for(caps).unwrap();
     let mut frames = samples.iter().map(bytes);
     let frame = frames.find(|frame| rewriter.rewrite(frame).is_some());
@@ -99,14 +99,10 @@ fn damaged_headers_cause_no_panic() {
 fn units() -> (gst::Caps, [Vec<u8>; 4]) {
     let samples = samples("slices=2", element("identity"));
     let caps = samples[0].caps().unwrap().to_owned();
-    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
-    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let hvcc = Hvcc::parse(&codec_data(&caps).unwrap()).unwrap();
     let [sps, pps] = [33, 34].map(|kind| {
-        // The array has one entry: a length below 256, and a NAL unit.
-        let is_array =
-            |it: &[u8]| it[0] & 63 == kind && it[1..4] == [0, 1, 0] && it[5] == kind << 1;
-        let at = hvcc.windows(6).position(is_array).unwrap();
-        hvcc[at + 5..][..hvcc[at + 4].into()].to_vec()
+        let unit = hvcc.units(&[]).find(|unit| unit[0] >> 1 == kind);
+        unit.unwrap().to_vec()
     });
     let mut rewriter = rewriter_for(&caps).unwrap();
     let mut frames = samples.iter().map(bytes);

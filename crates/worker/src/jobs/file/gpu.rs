@@ -11,9 +11,9 @@ use protocol::gpu::{Api, Decoder, Gpu, GpuEncoder, Stages};
 use protocol::media::Resolution;
 use protocol::media::probe::Probe;
 use protocol::preset::EditCodec;
+use protocol::subclip::check_smart_render;
 use protocol::worker::{FileTask, Step};
 
-use super::method;
 use super::plan::size;
 use crate::base::pipeline::Pipeline;
 use crate::decode::elements::{Error, is_progressive};
@@ -86,7 +86,6 @@ fn check_task(task: &FileTask) -> Result<(), &'static str> {
     const NO_VIDEO: &str = "this job encodes no video";
 
     let video = &task.probe.video;
-    let is_smart_rendered = method::can_smart_render(&task.probe, task.spec.frames);
     Err(match &task.spec.output {
         _ if task.probe.is_audio() || matches!(task.step, Step::Audio | Step::Join) => NO_VIDEO,
         Output::Copy(CopyMode::Instant | CopyMode::Gops) => NO_VIDEO,
@@ -95,7 +94,7 @@ fn check_task(task: &FileTask) -> Result<(), &'static str> {
         Output::Preset(_) | Output::Copy(CopyMode::Original) => {
             "master codecs need the precision of the software scaler"
         }
-        Output::Copy(CopyMode::Smart) if video.codec == "h264" || is_smart_rendered => {
+        Output::Copy(CopyMode::Smart) if check_smart_render(video).is_ok() => {
             "only x264 and x265 can match the frames that a smart subclip copies"
         }
         _ if video.hdr => "an HDR subclip has 10 bits, and the GPU encodes only 8",

@@ -38,9 +38,6 @@ pub fn predict(probe: &Probe, frames: FrameRange, output: &Output) -> Method {
         Output::Copy(mode) => mode,
     };
 
-    // HEVC with Dolby Vision, HDR10+ or a second layer is encoded, and only a warning shows those.
-    let is_smart = can_smart_render(probe, frames)
-        && (probe.video.codec == "h264" || probe.warnings.is_empty());
     let can_copy = can_copy(probe, frames);
     match mode {
         CopyMode::Gops => Method::Copy,
@@ -50,7 +47,7 @@ pub fn predict(probe: &Probe, frames: FrameRange, output: &Output) -> Method {
         // The catalogue doesn't count such a `smart` subclip as an original, so it must be encoded.
         CopyMode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
         CopyMode::Smart if can_copy && starts_closed_gop(probe, frames.start) => Method::Copy,
-        CopyMode::Smart | CopyMode::Original if is_smart => Method::Smart,
+        CopyMode::Smart | CopyMode::Original if can_smart_render(probe, frames) => Method::Smart,
         CopyMode::Original => Method::Encode(EditCodec::master_for(&probe.video)),
         CopyMode::Instant | CopyMode::Smart => Method::H264,
     }
@@ -242,9 +239,10 @@ mod tests {
 
         "hevc".clone_into(&mut probe.video.codec);
         (probe.video.bit_depth, probe.video.hdr) = (10, true);
-        check(&probe, (3, 31), [Smart, Copy, Smart]);
-        probe.warnings.push("Dolby Vision".to_owned());
         check(&probe, (3, 31), [H264, Copy, HQ]);
+        probe.video.is_plain_hevc = true;
+        probe.warnings.push("A data track was skipped.".to_owned());
+        check(&probe, (3, 31), [Smart, Copy, Smart]);
     }
 
     #[test]

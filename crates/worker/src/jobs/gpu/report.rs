@@ -202,7 +202,7 @@ fn frames(track: &Track, output: &Output) -> Result<Vec<[Fingerprint; 3]>, Failu
         let samples = fragments::samples(&output.read(&segment.object)?);
         let samples = samples.map_err(|error| internal(&error.to_string()))?;
         let sender = sender.clone();
-        frame_check::decode_each(&avcc, samples, move |sample| {
+        frame_check::decode_each("h264", &avcc, samples, move |sample| {
             sender.send(Fingerprint::of_components(sample)?).ok()
         })?;
     }

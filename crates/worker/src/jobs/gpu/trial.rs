@@ -564,13 +564,13 @@ fn decode_in_software(
         Some((data, buffer.pts()?.nseconds()))
     });
     if codec == VideoCodec::Av1 {
-        return frame_check::decode_av1(encoded.collect()).map_err(reason);
+        return frame_check::decode("av1", &[], encoded.collect()).map_err(reason);
     }
     let avcc = samples
         .first()
         .and_then(|sample| codec_data(sample.caps()?));
     let avcc = avcc.ok_or("it output no parameter sets")?;
-    frame_check::decode(&avcc, encoded.collect()).map_err(reason)
+    frame_check::decode("h264", &avcc, encoded.collect()).map_err(reason)
 }
 
 /// The decoder of `device` whose caps offer the format of `sample`.

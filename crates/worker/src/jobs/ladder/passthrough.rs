@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use container::first_gop::FrameType;
 use container::mp4::movie::Movie;
 use container::mp4::random_access::{FrameIndex, RankedSample};
 use container::redact::Mdpm;
@@ -15,7 +16,7 @@ use crate::base::pipeline::internal;
 use crate::decode::colour;
 use crate::source::original::Original;
 use crate::source::read_index;
-use crate::source::sample_reader::{has_idr, unreadable};
+use crate::source::sample_reader::unreadable;
 use crate::write::cmaf::{self, Coding, Media, Sample};
 use crate::write::output::{Output, TrackWriter};
 
@@ -101,9 +102,8 @@ fn samples(
         if coded_frame.size > FRAME_MAX_BYTES {
             return Err(cannot_copy("a frame is too large"));
         }
-        let mut data = vec![0; coded_frame.size as usize];
-        file.read_exact_at(&mut data, coded_frame.offset)
-            .map_err(|error| unreadable(&error))?;
+        let data = file.bytes_at(coded_frame.offset, coded_frame.size);
+        let mut data = data.map_err(|error| unreadable(&error))?;
         // Guests play renditions too.
         Mdpm::default().blank(&mut data);
 
@@ -111,7 +111,8 @@ fn samples(
         // marked, so that players find the same keyframes in all renditions.
         let sync = task.keys.binary_search(&frame).is_ok();
         // Some files mark frames as keyframes even though playback cannot start there.
-        if sync && !(coded_frame.sync && has_idr(&data, NAL_LENGTH_BYTES)) {
+        let frame_type = || FrameType::of("h264", &data, Some(NAL_LENGTH_BYTES), false);
+        if sync && !(coded_frame.sync && frame_type() == FrameType::Closed) {
             return Err(cannot_copy("a keyframe is not an IDR picture"));
         }
         Ok(Sample {

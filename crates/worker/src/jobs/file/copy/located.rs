@@ -12,6 +12,7 @@ use container::mp4::fourcc;
 use container::mp4::mov_tracks::{self, Coding, VideoDescription};
 use container::mp4::samples::Sample;
 use container::mp4::write::append;
+use container::nal;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -97,10 +98,8 @@ fn excerpt(
     frames: FrameRange,
     bounds: Bounds,
 ) -> Result<Excerpt, Failure> {
-    // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1 and 8.3.3.1.
-    let position = if codec == "h264" { 4 } else { 21 };
     let record = stored.setup.record.as_ref();
-    let length_bytes = record.and_then(|record| Some(usize::from(record.get(position)? & 3) + 1));
+    let length_bytes = record.and_then(|record| nal::length_bytes(codec, record));
     let own = FrameRange {
         start: frames.start - stored.first_frame,
         end: frames.end.saturating_sub(stored.first_frame),

@@ -5,7 +5,7 @@
 //! encoded part, the head, because they can refer to frames that aren't in the file.
 
 use container::first_gop::FrameType;
-use container::image_metadata::{ImageMetadata, Orientation};
+use container::image_metadata::ImageMetadata;
 use container::mp4::cut::{Cut, TrackCut};
 use container::mp4::excerpt::Bounds;
 use container::mp4::lead_in;
@@ -26,7 +26,7 @@ use super::select::{self, damaged, video_of};
 use crate::base::installed;
 use crate::base::parser_log::{self, OrFallBack as _};
 use crate::decode::colour;
-use crate::encode::file::{Head, X265};
+use crate::encode::file::{Head, HevcHead, X265};
 use crate::jobs::file::assemble::Tracks;
 use crate::jobs::file::plan::Plan;
 use crate::jobs::file::steps::Steps;
@@ -211,16 +211,18 @@ impl ParameterSets {
         let block_size = hvcc.as_ref().and_then(|hvcc| hvcc.block_size(keyframe));
         let reason = match hvcc.zip(block_size) {
             _ if !installed::has(X265) => "the GStreamer element x265enc is not installed",
-            _ if !stream.features.is_empty() || stream.orientation != Orientation::default() => {
-                "encoded frames would lack the stream's dynamic metadata or its second layer"
+            // The probe has inspected only the first frame.
+            _ if !stream.is_plain() => {
+                "dynamic metadata or a second layer starts within the stream"
             }
             None => "the stream's parameter sets can't be combined with others",
             Some((hvcc, block_size)) => {
-                let head = Head::Hevc {
+                let head = HevcHead {
                     block_size,
+                    max_kbps: hvcc.high_tier_kbps(),
                     preferred_transfer: stream.preferred_transfer,
                 };
-                return Some((Self::Hevc(hvcc), head));
+                return Some((Self::Hevc(hvcc), Head::Hevc(head)));
             }
         };
         parser_log::fell_back(ENCODE_ALL, &reason);
@@ -249,7 +251,7 @@ fn plan(task: &FileTask, head: Head) -> Result<Plan<'_>, Failure> {
     }
 
     // x265 gets the decoded frames unchanged, with their range and before any crop or rotation.
-    if let Head::Hevc { .. } = head {
+    if let Head::Hevc(_) = head {
         plan.encoder.size = video.coded;
         plan.stage.settings = Settings::scale(colour::complete(video), video.coded, format(video));
     }

@@ -74,7 +74,16 @@ impl Source<'_> {
             metadata.features.insert(Feature::ColourSpace);
         }
 
+        // The container also declares layers that the first frame doesn't show.
         let first = self.first_frame;
+        let layers = [
+            Feature::DolbyVision,
+            Feature::LayeredStereo,
+            Feature::UndecodedAlpha,
+        ];
+        let has_layer = layers.iter().any(|it| metadata.features.contains(it));
+        video.is_plain_hevc = video.codec == "hevc" && first.metadata.is_plain() && !has_layer;
+
         if first.is_field {
             geometry::correct_field_aspect(&mut video);
             notices.warn("The video is coded as separate fields. Each field is shown as a frame, so fine detail can flicker.");

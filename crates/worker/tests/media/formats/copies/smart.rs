@@ -64,6 +64,17 @@ fn check(source: &Source, frames: FrameRange, keyframe: u64, output: &Output) {
     assert!(found.unedited.starts_with(&found.frames), "{label}");
     assert_eq!(description_of(path), description_of(&source.path));
 
+    // The record of the track has the High tier of the head, with the source's level or else 4.1.
+    let bytes = std::fs::read(path).expect("a file");
+    let at = bytes.windows(4).position(|name| name == b"hvcC");
+    let record = &bytes[at.expect("a record") + 4..];
+    let level = if source.name.contains("noise") {
+        150
+    } else {
+        123
+    };
+    assert_eq!((record[1] & 0x20, record[12]), (0x20, level), "{label}");
+
     let [own, original] = [(path, 0), (&source.path, frames.start)]
         .map(|(path, start)| samples_of(path, start, head));
     assert!(!own.is_empty() && own.len() == original.len(), "{label}");
@@ -74,6 +85,7 @@ fn check(source: &Source, frames: FrameRange, keyframe: u64, output: &Output) {
 
     // The file is a source too: all its frames decode without a fallback.
     let (all, facts) = (range(0, frames.len()), probe(path).expect(&label));
+    assert_eq!(facts.video.rotation, source.probe.video.rotation, "{label}");
     let again = Export::render(path, task(&facts, all, &Output::H264)).expect(&label);
     assert_eq!((again.manifest.path, again.manifest.damage), (None, vec![]));
 }
@@ -89,6 +101,7 @@ fn hevc_is_encoded_up_to_a_keyframe_and_copied_from_there() {
         "hevc.ts",
         "hevc-leading.mp4",
         "hevc.mkv",
+        "hevc-rotated.mov",
     ];
     for source in first_or_all(3, names).into_iter().map(Source::named) {
         if gst::ElementFactory::find("x265enc").is_none() {
@@ -96,6 +109,10 @@ fn hevc_is_encoded_up_to_a_keyframe_and_copied_from_there() {
             continue;
         }
 
+        assert_eq!(
+            source.probe.video.rotation != 0,
+            source.name.contains("rotated")
+        );
         let keyframe = (source.probe.video.frames - 1) / 12 * 12;
         check(&source, range(14, 47), 24, ORIGINAL);
         check(&source, range(keyframe - 1, keyframe + 1), keyframe, SMART);

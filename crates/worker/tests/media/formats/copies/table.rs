@@ -64,8 +64,8 @@ pub(super) fn sources() -> Vec<TestVideo> {
         ("hevc.ts", SMALL, format!("{X265} -pix_fmt yuv420p10le {HLG} -map 1:a -c:a aac"), "hvc1"),
         ("hevc-leading.mp4", SMALL, format!("{X265}:open-gop=0:radl=2 -tag:v hvc1"), "hvc1"),
         ("hevc-422.mov", SMALL, format!("{X265}:{HDR10} -tag:v hev1 -pix_fmt yuv422p10le -color_range pc -vf setsar=2"), "hev1"),
-        // Its first GOPs are so large that a remux discards them.
-        ("hevc-noise.mp4", "512x288:r=25:d=3", format!("{X265}:qp=0 -vf noise=alls=60:allf=t -movflags frag_keyframe+empty_moov"), "hvc1"),
+        // Its first GOPs are so large that a remux discards them, and its frames need level 5.
+        ("hevc-noise.mp4", "512x288:r=25:d=3", format!("{X265}:qp=0 -vf noise=alls=60:allf=t -bsf:v hevc_metadata=level=5 -movflags frag_keyframe+empty_moov"), "hvc1"),
         ("hevc-hlg.mov", SMALL, format!("{X265}:min-cu-size=8:atc-sei=18 -tag:v hvc1 -s 248x136 -color_trc bt2020-10"), "hvc1"),
         ("hevc.mkv", SMALL, X265.to_owned(), "hvc1"),
         ("mpeg2.mxf", NTSC, format!("{MPEG2} -pix_fmt yuv422p {FIELDS} {MONO_24}"), "mp2v"),
@@ -82,9 +82,14 @@ pub(super) fn sources() -> Vec<TestVideo> {
         ("dvcpro-hd-atom.mxf", "1440x1080:r=25:d=0.24", format!("-c:v dvvideo -pix_fmt yuv422p {atom}"), "dvh5"),
         ("mjpeg.mkv", SMALL, "-c:v mjpeg -pix_fmt yuvj422p".to_owned(), "jpeg"),
     ];
+    let upright =
+        format!("ff -f lavfi -i testsrc2=s={SMALL} {TAGS} {X265} -tag:v hvc1 upright.mov");
+    let make = format!("{upright}; rotated upright.mov 90");
+
     let sources = table.into_iter();
     sources
         .map(|(name, size, options, code)| source(name, size, &options, code))
+        .chain([TestVideo::new("hevc-rotated.mov", &make, "hvc1")])
         .collect()
 }
 
