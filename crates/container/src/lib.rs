@@ -57,7 +57,6 @@ pub mod dv;
 pub mod first_gop;
 pub mod first_packets;
 pub mod frame_header;
-pub mod hevc_sps;
 pub mod join;
 pub mod mp3;
 pub mod mp4;

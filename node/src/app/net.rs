@@ -182,7 +182,7 @@ impl Net {
             )
             .route(
                 SPOOL.names(),
-                Arc::new(upload::replica_server::Server {
+                Arc::new(upload::peer::replica_server::Server {
                     handle: uploads.clone(),
                     admit: admit(),
                 }),

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::ColourTags;
 use crate::bits::Bits;
 use crate::coded_frames::H264;
-use crate::hevc_sps::Sps;
+use crate::nal::hevc_sps::Sps;
 use crate::nal::unescape;
 
 const SPS_MAX_BYTES: usize = 8192;

@@ -16,7 +16,7 @@ use tracing::error;
 
 use super::Error;
 use super::buffers::Buffers;
-use super::handover;
+use super::peer::handover;
 use super::session::{Meta, Record, Session, Stage};
 use super::spool::Folder;
 

@@ -21,18 +21,15 @@ mod card;
 pub mod card_identity;
 pub mod cluster;
 pub mod generated;
-mod handover;
 mod intake;
 mod known_files;
 pub mod offline;
 mod pack;
-pub mod replica_server;
-pub mod replicate;
 
 mod digest;
 mod finish;
 pub mod parts;
-mod peer;
+pub mod peer;
 pub mod reconcile;
 mod storage;
 

@@ -20,7 +20,7 @@ use super::active_upload::ActiveUpload;
 use super::buffers::Buffers;
 use super::cluster::Peers;
 use super::offline::NO_MAJORITY;
-use super::replicate::Replicator;
+use super::peer::replicate::Replicator;
 use super::session::{Meta, Session, Stage};
 use super::spool::Spool;
 use super::{Error, Options, finish};

@@ -8,10 +8,10 @@ use protocol::media::isobmff::Reader;
 
 use super::avcc::read_sets;
 use crate::bits::{Bits, exp_golomb, pack};
-use crate::hevc_sps::Sps;
 use crate::image_metadata::vui::hevc_appearance;
 use crate::mp4::annex_b::put_sets;
 use crate::mp4::write::Body;
+use crate::nal::hevc_sps::Sps;
 use crate::nal::{nal_units, unescape};
 
 /// The id of the encoder's parameter sets, which x265 numbers 0. Its Exp-Golomb code is one byte longer,

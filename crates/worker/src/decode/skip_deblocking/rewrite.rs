@@ -12,8 +12,8 @@
 use std::collections::BTreeMap;
 
 use container::bits::{Bits, exp_golomb, pack};
-use container::hevc_sps::{Sps, index_bits, read_reference_set};
 use container::mp4::splice::hevc::Hvcc;
+use container::nal::hevc_sps::{Sps, index_bits, read_reference_set};
 use container::nal::unescape;
 
 use super::pps::{Pps, SPARE_PPS_ID};

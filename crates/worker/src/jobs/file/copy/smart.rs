@@ -210,7 +210,7 @@ impl ParameterSets {
         let hvcc = Hvcc::parse(record).filter(|hvcc| hvcc.has_free_id(keyframe));
         let block_size = hvcc.as_ref().and_then(|hvcc| hvcc.block_size(keyframe));
         let reason = match hvcc.zip(block_size) {
-            _ if !installed::has(X265) => "the GStreamer element x265enc is not installed",
+            _ if !installed::has(X265) => "the node lacks the GStreamer element x265enc",
             // The probe has inspected only the first frame.
             _ if !stream.is_plain() => {
                 "dynamic metadata or a second layer starts within the stream"

@@ -25,11 +25,11 @@ use tokio::task::JoinHandle;
 use tracing::{debug, info, warn};
 use transport::stream::{read_frame, write_frame};
 
-use super::Error;
-use super::active_upload::{ActiveUpload, ChunkListener};
-use super::offline::NO_MAJORITY;
-use super::peer::{Peer, PeerError};
-use super::registry::{Handle, Inner};
+use super::{Peer, PeerError};
+use crate::upload::Error;
+use crate::upload::active_upload::{ActiveUpload, ChunkListener};
+use crate::upload::offline::NO_MAJORITY;
+use crate::upload::registry::{Handle, Inner};
 
 /// Timeout for one chunk; waiting longer for a slow node costs more than the replica is worth.
 const COPY_WITHIN: Duration = Duration::from_secs(10);
@@ -49,7 +49,7 @@ const ANSWER_MAX: usize = 4 << 10;
 
 /// Replicates the chunks of one upload.
 #[derive(Debug)]
-pub(super) struct Replicator {
+pub(crate) struct Replicator {
     /// Weak, because the registry owns the uploads.
     registry: Weak<Inner>,
     state: tokio::sync::Mutex<State>,
@@ -66,7 +66,7 @@ struct State {
 }
 
 impl Replicator {
-    pub(super) fn new(registry: Weak<Inner>) -> Self {
+    pub(crate) fn new(registry: Weak<Inner>) -> Self {
         Self {
             registry,
             state: tokio::sync::Mutex::default(),

@@ -22,11 +22,11 @@ use protocol::upload::{CHUNK_SIZE, ChunkHash};
 use tracing::{debug, info};
 use transport::stream::{read_frame, write_frame};
 
-use super::active_upload::ActiveUpload;
-use super::peer::{Peer, PeerError};
-use super::registry::Handle;
-use super::session::Record;
-use super::{Error, writer};
+use super::{Peer, PeerError};
+use crate::upload::active_upload::ActiveUpload;
+use crate::upload::registry::Handle;
+use crate::upload::session::Record;
+use crate::upload::{Error, writer};
 
 /// Timeout for listing the chunks, and for fetching a partial one. It is short because a client is
 /// waiting.
@@ -47,14 +47,14 @@ const FAILURE_COOLDOWN: Duration = Duration::from_secs(30);
 
 /// Progress of the transfer for one upload.
 #[derive(Debug, Default, Clone, Copy)]
-pub(super) struct State {
-    pub(super) is_running: bool,
+pub(crate) struct State {
+    pub(crate) is_running: bool,
     failed_at: Option<Instant>,
 }
 
 impl Handle {
     /// Moves `open` to this node, and starts to fetch its chunks if the previous node is up.
-    pub(super) async fn claim(&self, open: &Upload, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+    pub(crate) async fn claim(&self, open: &Upload, live: &Arc<ActiveUpload>) -> Result<(), Error> {
         let me = self.inner().catalogue.node();
         let mirror = open.mirror.map(|mirror| mirror.node);
         let mut found = None;
@@ -121,7 +121,7 @@ impl Handle {
     }
 
     /// Resumes a transfer that was interrupted by a crash of this node or of the donor.
-    pub(super) async fn resume_handover(&self, live: &Arc<ActiveUpload>, donor: NodeId) {
+    pub(crate) async fn resume_handover(&self, live: &Arc<ActiveUpload>, donor: NodeId) {
         let state = *live.gathering.borrow();
         let is_spared = state
             .failed_at

@@ -1,4 +1,8 @@
-//! Another node with which this one exchanges the chunks of an upload.
+//! Exchanges the chunks of an upload with another node.
+
+pub(super) mod handover;
+pub mod replica_server;
+pub(super) mod replicate;
 
 use protocol::cluster::alpn::peer_name;
 use protocol::id::NodeId;
@@ -8,14 +12,14 @@ use quinn::{RecvStream, SendStream};
 use super::registry::Inner;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Peer {
-    pub(super) node: NodeId,
-    pub(super) address: String,
+struct Peer {
+    node: NodeId,
+    address: String,
 }
 
 /// Why a chunk could not be fetched or replicated.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum PeerError {
+enum PeerError {
     #[error(transparent)]
     Dial(#[from] transport::DialError),
     #[error(transparent)]
@@ -37,10 +41,7 @@ pub(super) enum PeerError {
 }
 
 impl Peer {
-    pub(super) async fn open_stream(
-        &self,
-        inner: &Inner,
-    ) -> Result<(SendStream, RecvStream), PeerError> {
+    async fn open_stream(&self, inner: &Inner) -> Result<(SendStream, RecvStream), PeerError> {
         let peers = inner.peers.as_ref().ok_or(PeerError::Wrong)?;
         let name = peer_name(self.node, peers.cluster);
         let connection = peers.pool.connection(&self.address, &name).await?;

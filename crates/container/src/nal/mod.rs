@@ -1,5 +1,7 @@
 //! Pure: the NAL units and SEI messages of H.264 and HEVC.
 
+pub mod hevc_sps;
+
 use crate::coded_frames::units;
 
 /// The size of the length before each NAL unit, according to the `avcC` or `hvcC` `record` of `codec`

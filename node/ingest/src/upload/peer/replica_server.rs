@@ -20,11 +20,11 @@ use tracing::debug;
 use transport::stream::{read_frame, write_frame};
 use transport::{Admit, Handler};
 
-use super::active_upload::{ActiveUpload, WriterToken};
-use super::quic::pieces;
-use super::registry::Handle;
-use super::session::Stage;
-use super::{Error, writer};
+use crate::upload::active_upload::{ActiveUpload, WriterToken};
+use crate::upload::quic::pieces;
+use crate::upload::registry::Handle;
+use crate::upload::session::Stage;
+use crate::upload::{Error, writer};
 
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
