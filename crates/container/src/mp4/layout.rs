@@ -4,7 +4,7 @@ use std::io::{self, Read, Seek};
 use std::ops::Range;
 
 use protocol::media::binary::read_array_before;
-use protocol::media::isobmff::Header;
+use protocol::media::isobmff::{Boxes, Header, Reader};
 
 use crate::error::{Error, OnSkip, damaged, too_large};
 use crate::seek;
@@ -24,6 +24,8 @@ pub struct Layout {
     pub mdat_bytes: u64,
     /// Number of movie fragments.
     pub fragments: u64,
+    /// Offset of the first `moof` box, and its byte range without its header.
+    first_fragment: Option<(u64, Range<u64>)>,
     /// Number of bytes by which the last box extends past the end of the file.
     pub missing_bytes: u64,
     /// Type of the truncated box.
@@ -35,7 +37,7 @@ pub struct Layout {
 /// Maximum number of boxes to scan. A day of one-second fragments, at two boxes each, fits.
 const MAX_BOXES: u32 = 1_000_000;
 
-/// Maximum size of a `meta` box that is read. It can include a thumbnail.
+/// Maximum size of a `meta` or `moof` box that is read. The former can include a thumbnail.
 const META_BYTES_MAX: u64 = 4 << 20;
 
 /// The id of the `uuid` box with XMP metadata (XMP Specification Part 3, 1.2.7.1).
@@ -73,7 +75,10 @@ impl Layout {
                     layout.has_xmp |= id == Some(XMP);
                 }
                 b"mdat" => layout.mdat_bytes += content.end - content.start,
-                b"moof" => layout.fragments += 1,
+                b"moof" => {
+                    layout.fragments += 1;
+                    layout.first_fragment.get_or_insert((at, content));
+                }
                 kind if !is_plain(*kind) => break,
                 _ => {}
             }
@@ -120,6 +125,32 @@ impl Layout {
             return Ok(None);
         }
         seek::bytes(file, range).map(Some)
+    }
+
+    /// The offset of the first sample that the first fragment has of `track` (ISO/IEC 14496-12, 8.8.7).
+    pub fn first_in_fragment(&self, file: &mut (impl Read + Seek), track: u32) -> Option<u64> {
+        let (start, range) = self.first_fragment.clone()?;
+        let range = Some(range).filter(|it| it.end - it.start <= META_BYTES_MAX)?;
+        let moof = seek::bytes(file, range).ok()?;
+
+        let mut tracks = Boxes::new(&moof).filter(|(kind, _)| kind == b"traf");
+        tracks.find_map(|(_, traf)| {
+            let mut header = Reader::new(Boxes::new(traf).find(*b"tfhd")?);
+            let (_, flags) = header.version_flags()?;
+            header.u32().filter(|id| *id == track)?;
+            let base = match flags & 0x2_0001 {
+                0x2_0000 => start,
+                // The samples follow those of the previous track, which isn't supported.
+                0 => return None,
+                _ => header.u64()?,
+            };
+
+            let mut run = Reader::new(Boxes::new(traf).find(*b"trun")?);
+            let (_, flags) = run.version_flags()?;
+            run.skip(4)?;
+            let offset = if flags & 1 == 0 { 0 } else { run.i32()? };
+            base.checked_add_signed(offset.into())
+        })
     }
 }
 

@@ -185,7 +185,7 @@ impl Index {
             },
             timecode: movie
                 .timecode_of(video)
-                .and_then(|track| timecode(track, rate, file))
+                .and_then(|track| timecode(track, rate, &layout, file))
                 .or_else(|| camera_timecode(&movie, &xml, rate?, file)),
             ..common
         })
@@ -225,7 +225,7 @@ impl Index {
         let rate = entry.and_then(|entry| FrameRate::new(entry.timescale, entry.frame_duration));
 
         Self {
-            timecode: clock.and_then(|track| timecode(track, rate, file)),
+            timecode: clock.and_then(|track| timecode(track, rate, layout, file)),
             reel: reel(movie, clock),
             recording: recording::of(movie, &movie.xml(None).unwrap_or_default()),
             audio_only: Some(AudioOnly {
@@ -444,10 +444,12 @@ fn audio_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
 fn timecode(
     track: &Track<'_>,
     video_rate: Option<FrameRate>,
+    layout: &Layout,
     file: &mut Original,
 ) -> Option<SourceTimecode> {
     let entry = track.timecode?;
-    let offset = track.samples.first_offset()?;
+    let offset = track.samples.first_offset();
+    let offset = offset.or_else(|| layout.first_in_fragment(file, track.id))?;
     // If the sample has not been uploaded yet, a later probe finds the timecode.
     if !file.has(offset..offset.saturating_add(4)) {
         return None;

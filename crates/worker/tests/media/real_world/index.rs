@@ -350,3 +350,14 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         }
     }
 }
+
+#[test]
+fn a_timecode_is_read_from_the_first_fragment() {
+    for base in ["", "+default_base_moof"] {
+        let flags = format!("-timecode 05:00:00:07 -movflags frag_keyframe+empty_moov{base}");
+        let case = Case::new(Source::new("a.mp4", &format!(" {X264} {flags}")));
+
+        let timecode = case.probe.timecode.map(|it| it.text);
+        assert_eq!(timecode.as_deref(), Some("05:00:00:07"), "{flags}");
+    }
+}
